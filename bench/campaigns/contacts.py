@@ -1,13 +1,18 @@
 """A search for contacts and standstills, with faults at the moments at which robots are closest.
 
-``python bench/campaigns/contacts.py [RUNS] [--first SEED]`` runs 100 seeds by default. Each has 3 to 5 robots that
-cross at close range, with kinematic physics: rovers, drones with simulated autopilots at different altitudes, and
-position errors of up to 2.5 m. A run without faults finds the closest moments. Four seeds each add one or two faults
-there, of which many never end: radios or nodes fail, robots restart or are carried, and ticks are late.
+``python bench/campaigns/contacts.py [RUNS] [--first SEED] [--physics ENGINE]`` runs 100 seeds by default.
 
-A run fails on a finding of the campaign's judge. A contact is only counted if the verdict shows a breach of A6 or A11.
-If all faults end, a robot must not stand for 15 s beyond twice ``lost_after_s`` without a status that asks for a
-person. A robot that stands in traffic counts as a *jam*.
+- In half of them, 3 to 5 robots cross at close range in the open: rovers, drones with simulated autopilots at different
+  altitudes, and position errors of up to 2.5 m.
+- In the others, 2 or 3 rectangles and discs of different heights share a narrow door and a station. They also draw
+  speed zones, automatic doors, dead spots and people.
+
+A run without faults finds the critical moments. Four seeds each add one or two faults there, of which many never end:
+radios or nodes fail, robots shut down, restart or are carried, ticks are late, a pallet is put down, or a joystick rams.
+
+A run fails on a finding of the campaign's judge. A contact is only counted if a breach of A6, A9 or A11 concerns its two
+bodies at that time. If all faults end, each robot must move again within 15 s beyond the waits of the protocols. One
+that stands in traffic and says so, or rightly asks for a person, counts as a *jam*. All of these are listed by seed.
 
 ``--without MUTANT ...`` tests the search itself. It applies each mutant of test/mutants/changes to a copy of the
 checkout, and reports the first seed that fails there. ``--write SEED`` writes the world of one seed.
@@ -41,24 +46,27 @@ import swarm_consensus
 COUNTED = {"Failed": "failed", "Contacts outside the assumptions": OUTSIDE, "Ended in a jam": JAM}
 
 
-def tallied(code: str, seeds: range) -> Tally:
+def tallied(code: str, seeds: range, physics: str) -> Tally:
     """Run the seeds of one crossing."""
-    began, counts, failed = time.process_time(), Counter[str](), []
+    began, counts, failed, counted = time.process_time(), Counter[str](), [], []
     for seed in seeds:
-        findings = run(aimed_case(seed))
+        findings = run(aimed_case(seed, physics))
+        counted += [f"seed {seed}: {each}" for each in findings if not failures([each])]
         failed += [f"seed {seed}: {each}" for each in failures(findings)]
         counts.update({"failed" if failures([each]) else each.kind for each in findings})
-    return Tally(code, seeds.start, seeds.stop, time.process_time() - began, dict(counts), failed)
+    return Tally(code, seeds.start, seeds.stop, time.process_time() - began, dict(counts), failed, counted)
 
 
 def search(seeds: range, chosen: argparse.Namespace) -> bool:
     """Run the remaining seeds, print the counts and the failures, and return whether there are any."""
     folders = [Path(package.__file__).parent for package in (campaign, swarm_consensus)]
-    code = fingerprint(path for folder in folders for path in sorted(folder.rglob("*.py")))
+    code = fingerprint(path for folder in folders for path in sorted(folder.rglob("*.py"))) + chosen.physics
     tallies = [each for each in read(chosen.record, Tally) if each.code == code and each.first in seeds]
     done = {each.first for each in tallies}
     due = [seeds[index : index + PER_CROSSING] for index in range(0, len(seeds), PER_CROSSING)]
-    for tally in carried_on((delayed(tallied)(code, part) for part in due if part.start not in done), chosen):
+    for tally in carried_on(
+        (delayed(tallied)(code, part, chosen.physics) for part in due if part.start not in done), chosen
+    ):
         tallies.append(tally)
         if tally.violations and chosen.exit_first:
             print(tally.violations[0])
@@ -67,7 +75,10 @@ def search(seeds: range, chosen: argparse.Namespace) -> bool:
     row = {"Runs": sum(each.last - each.first for each in tallies)} | {
         heading: counts[name] for heading, name in COUNTED.items()
     }
-    print(*[line for each in tallies for line in each.violations], row, sep="\n")
+    counted = [line for each in sorted(tallies, key=lambda each: each.first) for line in each.counted]
+    excused = dict.fromkeys(line.split()[1].rstrip(":") for line in counted if OUTSIDE in line)
+    row["Seeds of these contacts"] = ", ".join(excused) or "none"
+    print(*counted, *[line for each in tallies for line in each.violations], row, sep="\n")
     _support.store(row)
     return bool(counts["failed"])
 
@@ -92,6 +103,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("runs", nargs="?", type=int, default=100, help="number of runs (100)")
     parser.add_argument("--first", type=int, default=0, help="seed of the first run (0)")
+    parser.add_argument("--physics", default="kinematic", choices=["kinematic", "pybullet"], help="engine (kinematic)")
     parser.add_argument("--exit-first", action="store_true", help="end at the first run that fails")
     parser.add_argument("--without", nargs="+", default=[], metavar="MUTANT", help="switch off these rules in turn")
     parser.add_argument("--write", type=int, metavar="SEED", help="write this seed's world to runs/")
@@ -104,7 +116,7 @@ def main() -> None:
     if unknown := [name for name in chosen.without if name not in catalogue.read_mutants()]:
         parser.error(f"there is no mutant '{unknown[0]}' in test/mutants/changes")
     if chosen.write is not None:
-        print(shrinking.saved(aimed_case(chosen.write), Path(f"runs/contacts_{chosen.write}.yaml")))
+        print(shrinking.saved(aimed_case(chosen.write, chosen.physics), Path(f"runs/contacts_{chosen.write}.yaml")))
     elif chosen.without:
         found = []
         for name in chosen.without:

@@ -20,6 +20,7 @@ from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.body.shape import BodyShape
+from swarm_consensus.safety.body.station import free_margin
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY, SPARE
@@ -251,7 +252,7 @@ class AssumptionJudge(Judge):
                 shape, speed = BodyShape(model), fastest_speed(model, record.truth, robot)
                 distance = polygon.distance(shape.at(complex(x, y), heading_of(record.truth.orientation[robot])))
                 unaware = max(each.timeout for each in model.scanners) + model.silence
-                least = shape.margin + speed * unaware + model.stopping(speed)
+                least = free_margin(model, shape) + speed * unaware + model.stopping(speed)
             if distance < least:
                 breach = Breach(
                     record.time, "A9", placed.name, "distance to an unmapped obstacle in m", distance, least

@@ -111,6 +111,12 @@ def turning_clearance(config: SafetyConfig) -> float:
     return min(max(creeping, _sight_clearance(config)), full)
 
 
+def _passage_clearance(config: SafetyConfig) -> float:
+    """Return the distance from the setpoint to mapped walls in a passage, m."""
+    body: float = config.vehicle.inner_radius
+    return max(body, _sight_clearance(config))
+
+
 def corridor_clearance(config: SafetyConfig) -> float:
     """Return the distance from the setpoint to mapped walls in an approach corridor, m."""
     vehicle = config.vehicle
@@ -149,9 +155,6 @@ class SafetyFilter:
         self._dims: int = vehicle.dims
         self.clearance: float = turning_clearance(config)
         self.body = _body_rule(config, self.clearance)
-        # m, from the setpoint to mapped walls in creep mode
-        self._in_passage: float = max(vehicle.inner_radius, _sight_clearance(config))
-        self._in_corridor: float = corridor_clearance(config)
         self.margin = WallMargin(vehicle, config.period) if vehicle.on_axle else None
         self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
         self._space = FreeSpace(config.obstacles, config.fence)
@@ -348,7 +351,7 @@ class SafetyFilter:
     def _keep_close(self, into: Constraints, own: RobotPlace) -> None:
         """The gate keeps the body from walls. An ordered fence keeps the full clearance."""
         is_fenced = self.body is not None and self.body.is_fenced
-        least = self._in_passage if self.corridor.active is None else self._in_corridor
+        least = _passage_clearance(self._config) if self.corridor.active is None else corridor_clearance(self._config)
         self._walls = []
         for wall in self._space.within(own, self.clearance + self.horizon):
             is_gated = is_fenced or wall.limit.kind != "fence"

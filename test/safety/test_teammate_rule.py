@@ -119,7 +119,7 @@ def test_a_sweep_that_is_too_slow_to_clear_any_place_does_not_lift_the_limit():
     slow = HEAVY | {"scanner": HEAVY["scanner"] | {"rate_hz": 1, "timeout_s": 2}}
     rover, _ = rovers([[-2, 0], [2, 0]], (slow, slow), [box(-30, side * 0.6, 30, side * 0.9) for side in (-1, 1)])
     rover.tick(0, rover.position + 2.0 * RADIUS + 0.2)
-    rover.rule.update(rover.peers, 0.0, is_admitted=True, is_located=False, is_on_floor=True)
+    rover.rule.update(rover.peers, is_located=False, creeps=False, off_floor=0.0)
     assert rover.rule.path.steady_length(rover.rule.limit, 0.0) < 0.2 / (1.0 + rover.config.teammates.ratio)
 
 

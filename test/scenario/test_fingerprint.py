@@ -37,7 +37,7 @@ COUNTED: dict[type, str] = {
     schema.Claims: "lease_s renew_s delay_s clock_drift",
     schema.Squads: "size barrier_s wait_s",
     schema.Dock: "name position_m reach_m places place",
-    schema.NamedPlace: "name at_m heading_rad within_m within_rad approach_m controller parking",
+    schema.NamedPlace: "name at_m heading_rad within_m within_rad approach_m controller parking backwards",
     schema.Operator: "name role",
     schema.DecisionSpec: "name about members liars patience_s",
     schema.Quantity: "name source law liars among proportional_1_s integral_1_s2 leak_1_s",

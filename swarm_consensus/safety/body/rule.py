@@ -23,7 +23,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.safety.body.floor import SeenFloor
 from swarm_consensus.safety.body.momentum import Momentum
-from swarm_consensus.safety.body.shape import NOISE, BodyShape, Sweep
+from swarm_consensus.safety.body.shape import NOISE, BodyShape, BodySweep
 from swarm_consensus.safety.body.station import StationSurface
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.corridor import ApproachCorridor
@@ -209,12 +209,12 @@ class BodyRule:
             self._passed = (speed, yaw_rate)
         return found
 
-    def _on_map(self, sweep: Sweep, spare: float) -> Limit | None:
+    def _on_map(self, sweep: BodySweep, spare: float) -> Limit | None:
         margin = sweep.beyond + self.shape.margin + NOISE + self._error + spare
         walls = set[int]().union(*[self._walls_near(hull, margin) for hull in sweep.hulls])
         return self._label(walls if self.station is None else walls - self.station.sources)
 
-    def _at_station(self, sweep: Sweep, pose: tuple[complex, float], speed: float, yaw_rate: float) -> Limit | None:
+    def _at_station(self, sweep: BodySweep, pose: tuple[complex, float], speed: float, yaw_rate: float) -> Limit | None:
         """A rover that lacks the station's margin already, as after a drift of its position, may still leave."""
         station = self.station
         if station is None or not any(station.is_near(hull, sweep.beyond) for hull in sweep.hulls):
@@ -223,7 +223,7 @@ class BodyRule:
             return None
         return self._label(station.sources)
 
-    def _in_scans(self, sweep: Sweep, position: complex, spare: float) -> Limit | None:
+    def _in_scans(self, sweep: BodySweep, position: complex, spare: float) -> Limit | None:
         floor, station = self.floor, self.station
         if floor is None:
             return None
@@ -237,7 +237,7 @@ class BodyRule:
             return None
         return SCAN if (sweep.distances(returns) <= margin + 2.0 * floor.error).any() else UNSEEN
 
-    def _meets(self, sweep: Sweep, position: complex, returns: NDArray[np.complex128], spare: float) -> bool:
+    def _meets(self, sweep: BodySweep, position: complex, returns: NDArray[np.complex128], spare: float) -> bool:
         """Return whether a sweep comes within the scanner's error of any return. A disc may move away from one."""
         assert self.floor is not None
         distances = sweep.distances(returns)
@@ -246,7 +246,7 @@ class BodyRule:
             is_near &= distances < np.abs(returns - position) - self.shape.sway
         return bool(is_near.any())
 
-    def _leaves_floor(self, sweep: Sweep) -> Limit | None:
+    def _leaves_floor(self, sweep: BodySweep) -> Limit | None:
         """A rover that was put down off its teammates' floor may return to it while the radio keeps it apart."""
         if self._team_floor is None or self._team_floor.contains(sweep.centres()) or self.off_floor:
             return None

@@ -27,7 +27,7 @@ class Travel(NamedTuple):
     right: float
 
 
-class Sweep(NamedTuple):
+class BodySweep(NamedTuple):
     """The floor that a body may cover until it stands: all within `beyond` of some convex `hulls`; m."""
 
     hulls: NDArray[np.object_]
@@ -78,7 +78,7 @@ class BodyShape:
         # one hull about both halves would be too wide at the axle
         self._halves = front[None, :1] if self.is_round else np.array((front, -front))
 
-    def swept(self, position: complex, heading: float, travel: Travel) -> Sweep:
+    def swept(self, position: complex, heading: float, travel: Travel) -> BodySweep:
         """Return what the body covers while it travels, in any order of driving and turning.
 
         That includes the arcs between the sampled headings and the effect of the heading error on the way, but not the
@@ -91,7 +91,7 @@ class BodyShape:
         points = ((self._halves[..., None] * turns)[..., None] + centres).reshape(len(self._halves), -1)
         sagitta = (self.lever + way) * (1.0 - math.cos(0.5 * span * _SHARES[1]))
         hulls = shapely.convex_hull(shapely.linestrings(points.real, points.imag))
-        return Sweep(np.asarray(hulls), self._rounding + sagitta + HEADING_ERROR * way, centres, self.lever + way)
+        return BodySweep(np.asarray(hulls), self._rounding + sagitta + HEADING_ERROR * way, centres, self.lever + way)
 
     def at(self, position: complex, heading: float) -> shapely.Polygon:
         if self.is_round:

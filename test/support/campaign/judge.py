@@ -13,10 +13,11 @@ import shapely
 from campaign.closures import ClosureJudge
 from campaign.draft import SURVEY
 from campaign.findings import JAM, OUTSIDE, Finding
+from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.judge import Expectation
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.pedestrians import PedestrianJudge
-from swarm_consensus.evaluation.verdict import Verdict, judge
+from swarm_consensus.evaluation.verdict import Verdict, collisions, judge
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
@@ -78,21 +79,26 @@ class GroundTruthJudge:
         """Return the violations so far, which are final, and the work that has not resumed yet."""
         verdict = self._verdict()
         breaches = "".join(f"; broken assumption {each}" for each in verdict.breaches)
-        is_outside = any(each.assumption in self._duties for each in verdict.breaches)
         unmet = [
-            Finding(
-                OUTSIDE if is_outside and each.name == "contacts" else each.name,
-                f"{each.value}; {each.detail}{breaches}",
-            )
+            Finding(each.name, f"{each.value}; {each.detail}{breaches}")
             for each in verdict.expectations
-            if not each.held and not self._is_excused(each)
+            if not each.held and each.name != "contacts" and not self._is_excused(each)
         ]
+        unmet += self._contacts(breaches)
         violations = [each for each in unmet if not each.is_eventual]
         violations += [*self._ignored_halts(), *self._wrong_ways(verdict), *self._closures.findings]
         if math.isinf(self._calm_s):
             return violations, []
         pending = [each for each in unmet if each.is_eventual]
         return violations, self._with_cause([*pending, *self._stalled(verdict), *self._standing()], verdict)
+
+    def _contacts(self, breaches: str) -> Iterator[Finding]:
+        """Only a breach of a duty that concerns the two bodies at that time excuses a contact."""
+        (assumptions,) = [each for each in self._monitor.judges if isinstance(each, AssumptionJudge)]
+        for contact in collisions(self._monitor, self._engine.world.contacts):
+            causes = [str(each) for each in assumptions.causes_of(contact) if each.assumption in self._duties]
+            text = f"{contact.first} and {contact.second} at {contact.time:.2f} s"
+            yield Finding(OUTSIDE, f"{text}; {causes[0]}") if causes else Finding("contacts", text + breaches)
 
     def _with_cause(self, pending: list[Finding], verdict: Verdict) -> list[Finding]:
         """Count the pending work as a jam if the state of the world is one in which it need not resume."""

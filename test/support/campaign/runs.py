@@ -35,16 +35,20 @@ def _until_settled(case: Case, engine: Engine, make_agent: Callable[..., Agent])
     loop = TickLoop(engine, make_agent=make_agent, overruns=script.overruns)
     script.begin(loop)
     next_check = script.calm_s + script.settle_s + 1.0
+    contacts = 0  # that have been judged; a touch at a station may be intended
     while True:
         outputs = loop.step(script.before_tick())
         script.after_tick([output and output.status for output in outputs])
         is_last = engine.done or script.findings or script.is_over()
         is_due = engine.time >= next_check and not script.is_busy()
-        if not (is_last or is_due or engine.world.contacts):
+        if not (is_last or is_due or len(engine.world.contacts) > contacts):
             continue
+        contacts = len(engine.world.contacts)
         violations, pending = judge.findings()
         if violations or script.findings:
             return violations + script.findings[:1]
+        if not (is_last or is_due):
+            continue
         pending = script.remaining(pending)
         is_jammed = engine.time >= script.jammed_s and not failures(pending)
         if is_last or is_jammed or not pending:

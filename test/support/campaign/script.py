@@ -33,7 +33,7 @@ class Script:
     jammed_s
         From when a jam ends the run.
     duties
-        The assumptions that the world may break by itself. A contact after such a breach is only counted.
+        The assumptions that the world may break by itself. A contact that such a breach concerns is only counted.
     overruns
         The computers' late ticks; None if computing takes no time.
     findings

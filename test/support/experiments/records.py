@@ -23,6 +23,7 @@ class Tally(msgspec.Struct):
     seconds: float
     counts: dict[str, int]
     violations: list[str]
+    counted: list[str] = []  # findings that fail no run, each with its seed
 
 
 class Ran(msgspec.Struct, frozen=True):

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from random import Random
-from typing import Any
+from typing import Any, NamedTuple
 
 from campaign.draft import rectangle
 from swarm_consensus.robot.presets import presets
@@ -20,8 +20,17 @@ FLEETS = (  # the vehicles to draw from, the first of which is always there, and
 )
 _WEIGHTS = (3, 3, 1, 3, 2, 1)  # a simulated autopilot takes several times as long as a rover
 _ALTITUDES_M = (4.0, 8.0)  # far enough apart for one drone to pass above another
-_RATE = 10
+RATE = 10
 _TIMEOUTS = ({"max_age_s": 1.0, "lost_after_s": 5.0}, *[{"max_age_s": 0.5, "lost_after_s": 2.5}] * 3)  # short runs
+
+
+class Pause(NamedTuple):
+    """A rectangle stands, and turns within the next seconds."""
+
+    time: float  # s
+    position: complex  # m
+    heading: float  # rad
+    footprint: tuple[float, float]  # m
 
 
 @dataclass
@@ -31,6 +40,9 @@ class Crossing:
     fragile: list[str]  # drones without an autopilot, which would fall without their node
     begins: float  # s, by which all robots are under way
     is_tethered: bool  # the robots pull at their links, so the critical moments are those of the greatest distance
+    pauses: list[Pause] = field(default_factory=list)  # of the run without faults
+    joystick_from: float | None = None  # s
+    lasts_until: float = 0.0  # s, at least
 
     @property
     def names(self) -> list[str]:
@@ -70,7 +82,7 @@ def draw_crossing(rng: Random) -> Crossing:
         "vehicles": {f"my_{each}": _vehicle(each, error) for each in vehicles},
         "robots": robots,
         "radio": {"range_m": round(6.0 * radius + 20.0), "loss": rng.choice([0.0, 0.05, 0.3])},
-        "control": {"rate_hz": _RATE, "margin_m": 0.3, "land_after_s": 6} | rng.choice(_TIMEOUTS),
+        "control": {"rate_hz": RATE, "margin_m": 0.3, "land_after_s": 6} | rng.choice(_TIMEOUTS),
         "mission": {"behaviour": "go_to", "routes_m": routes, "repeat": True},
     }
     has_autopilot = "copter_450" in vehicles
@@ -113,6 +125,6 @@ def _polar(radius: float, angle: float) -> list[float]:
 
 def _vehicle(preset: str, error: float) -> dict[str, Any]:
     model = presets()[preset]
-    fastest = round(0.59 * model.tracking * _RATE, 2)  # a setpoint moves at most 0.6 tracking_m per tick
+    fastest = round(0.59 * model.tracking * RATE, 2)  # a setpoint moves at most 0.6 tracking_m per tick
     bounds = {"localisation_m": [error, 0.7 if model.dims == 3 else 0.0]} if error else {}
     return {"kind": model.kind, "like": preset, "speed_m_s": min(model.speed, fastest)} | bounds

@@ -25,7 +25,7 @@ class Encounter:
     second: str
 
 
-def _end(rng: Random, begin: float, lasting: float = 1 / 3) -> float:
+def draw_end(rng: Random, begin: float, lasting: float = 1 / 3) -> float:
     """Draw the end of a fault. The lengths lie on both sides of each timeout, and the share `lasting` never ends."""
     length = rng.choice([0.5, 2.0, 4.0, 9.0]) * rng.uniform(0.8, 1.2)
     return FOR_EVER if rng.random() < lasting else round(begin + length, 2)
@@ -35,7 +35,7 @@ def _partition(crossing: Crossing, begin: float, end: float, groups: list[list[s
     crossing.world["radio"].setdefault("partitions", []).append({"from_s": begin, "until_s": end, "groups": groups})
 
 
-def _fault(crossing: Crossing, robot: str, **keys: Any) -> None:
+def add_fault(crossing: Crossing, robot: str, **keys: Any) -> None:
     faults = crossing.world.setdefault("faults", [])
     if robot in crossing.fragile and not keys.keys() & {"mute_s", "deaf_s"}:
         raise UnsuitableDrawError
@@ -43,32 +43,32 @@ def _fault(crossing: Crossing, robot: str, **keys: Any) -> None:
 
 
 def all_radios_fail(crossing: Crossing, at: Encounter, rng: Random) -> None:
-    end = _end(rng, at.time, 0.8 if "sortie" in crossing.world else 0.2)  # rovers only stand, but drones land
+    end = draw_end(rng, at.time, 0.8 if "sortie" in crossing.world else 0.2)  # rovers only stand, but drones land
     _partition(crossing, at.time, end, [[name] for name in crossing.names])
 
 
 def robots_are_cut_off(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """One robot, alone or with another."""
     others = [name for name in crossing.names if name not in (at.first, at.second)]
-    _partition(crossing, at.time, _end(rng, at.time), [[at.first, *rng.sample(others, rng.choice([0, 0, 1]))]])
+    _partition(crossing, at.time, draw_end(rng, at.time), [[at.first, *rng.sample(others, rng.choice([0, 0, 1]))]])
 
 
 def radio_fails_one_way(crossing: Crossing, at: Encounter, rng: Random) -> None:
-    _fault(crossing, at.first, **{rng.choice(["mute_s", "deaf_s"]): at.time}, until_s=_end(rng, at.time))
+    add_fault(crossing, at.first, **{rng.choice(["mute_s", "deaf_s"]): at.time}, until_s=draw_end(rng, at.time))
 
 
 def node_fails(crossing: Crossing, at: Encounter, rng: Random) -> None:
-    _fault(crossing, at.first, crash_s=at.time, restart_s=_end(rng, at.time))
+    add_fault(crossing, at.first, crash_s=at.time, restart_s=draw_end(rng, at.time))
 
 
 def all_who_know_restart(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """One robot fails while a second is cut off, and all others restart before the second returns."""
     away = pick(rng, [name for name in crossing.names if name != at.first])
     _partition(crossing, between(rng, 1.0, max(at.time - crossing.lost_after, 1.0)), round(at.time + 3.0, 2), [[away]])
-    _fault(crossing, at.first, crash_s=at.time)
+    add_fault(crossing, at.first, crash_s=at.time)
     for name in crossing.names:
         if name not in (at.first, away):
-            _fault(crossing, name, crash_s=round(at.time + 1.0, 2), restart_s=round(at.time + 2.0, 2))
+            add_fault(crossing, name, crash_s=round(at.time + 1.0, 2), restart_s=round(at.time + 2.0, 2))
 
 
 def robot_is_parked(crossing: Crossing, at: Encounter, rng: Random) -> None:
@@ -78,7 +78,7 @@ def robot_is_parked(crossing: Crossing, at: Encounter, rng: Random) -> None:
     place = [between(rng, low, high) for low, high in zip(area.min(axis=0), area.max(axis=0), strict=True)]
     placed = round(at.time + crossing.lost_after + rng.uniform(2.1, 5.0), 2)
     times = {"shutdown_s": at.time, "removed_s": round(at.time + 4.5, 2), "placed_s": placed}
-    _fault(crossing, name, **times, position_m=[float(each) for each in place], restart_s=_end(rng, placed, 0.7))
+    add_fault(crossing, name, **times, position_m=[float(each) for each in place], restart_s=draw_end(rng, placed, 0.7))
 
 
 def all_are_carried(crossing: Crossing, at: Encounter, rng: Random) -> None:
@@ -91,7 +91,7 @@ def all_are_carried(crossing: Crossing, at: Encounter, rng: Random) -> None:
     for index, name in enumerate(rng.sample(crossing.names, len(crossing.names))):
         place = {"position_m": [round(spacing * (index - 1), 2), round(y, 2)], "heading_rad": between(rng, -3.1, 3.1)}
         times = {"crash_s": at.time, "removed_s": round(at.time + 2.0, 2), "placed_s": round(at.time + 3.0, 2)}
-        _fault(crossing, name, **times, **place, restart_s=round(at.time + rng.uniform(3.5, 5.0), 2))
+        add_fault(crossing, name, **times, **place, restart_s=round(at.time + rng.uniform(3.5, 5.0), 2))
 
 
 def halt(crossing: Crossing, at: Encounter, rng: Random) -> None:
@@ -109,7 +109,7 @@ def halt(crossing: Crossing, at: Encounter, rng: Random) -> None:
 def last_change(world: dict[str, Any]) -> tuple[float, bool]:
     """Return the time at which the last fault begins or ends, s, and whether all of them end."""
     faults, partitions = world.get("faults", []), world["radio"].get("partitions", [])
-    entries = (*faults, *partitions, *world.get("commands", []))
+    entries = (*faults, *partitions, *world.get("commands", []), *world.get("obstacles", []), *world.get("robots", []))
     times = [time for each in entries for key, time in each.items() if key.endswith("_s")]
     all_end = FOR_EVER not in times and all(each.keys() & {"restart_s", "until_s"} for each in faults)
     return max([time for time in times if time < FOR_EVER], default=-math.inf), all_end

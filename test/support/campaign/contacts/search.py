@@ -4,49 +4,63 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from contextlib import closing
 from copy import deepcopy
-from functools import lru_cache
+from functools import lru_cache, partial
 from random import Random
 from typing import Any
 
 import numpy as np
 
 from campaign.cases import Case
+from campaign.contacts import hall_faults
 from campaign.contacts.crossings import Crossing, draw_crossing
 from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
+from campaign.contacts.halls import draw_hall
+from campaign.contacts.moments import CriticalMoments
 from campaign.draft import UnsuitableDrawError
 from campaign.findings import JAM, Finding
 from campaign.interventions import late_ticks
 from campaign.judge import TRAFFIC, with_guarantees
 from campaign.script import WATCH_S, Script
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.messages import ExternalInput, Status, VelocityCommand
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.scenario.placement import separation
 from swarm_consensus.simulation.engine import Engine
-from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.utilities.arrays import Array
 
 PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
+_HALL_PROBE_S = 16.0
+_JOYSTICK_S = 8.0
+_PLACED_S = 10.0
 _LANDING_S = 45.0  # beyond `WATCH_S`, for a blind landing
 _ATTEMPTS = 200
 _NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
 
 
-def aimed_case(seed: int) -> Case:
-    """Draw a crossing, and add one or two faults at its closest moments."""
+def is_in_hall(seed: int) -> bool:
+    """Half of the seeds are in a building, and the others in the open."""
+    return seed // PER_CROSSING % 4 >= 2
+
+
+def aimed_case(seed: int, physics: str = "kinematic") -> Case:
+    """Draw a crossing, and add one or two faults at its critical moments."""
     rng, first = Random(f"{seed} faults"), seed - seed % PER_CROSSING
-    crossing, closest = _probed_crossing(first)
+    crossing, closest = _probed_crossing(first, physics)
+    faults = hall_faults.FAULTS if is_in_hall(seed) else FAULTS
     for _ in range(_ATTEMPTS):
         hit = deepcopy(crossing)
         try:
-            for fault in [*rng.sample(FAULTS, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
+            for fault in [*rng.sample(faults, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
                 fault(hit, _aimed(closest, rng), rng)
-            duration = last_change(hit.world)[0] + _settling(hit.world) + WATCH_S + _LANDING_S * ("sortie" in hit.world)
+            last = max(last_change(hit.world)[0], hit.lasts_until, (hit.joystick_from or -math.inf) + _JOYSTICK_S)
+            duration = last + _settling(hit.world) + WATCH_S + _LANDING_S * ("sortie" in hit.world)
             interventions = frozenset(["late_ticks"] if rng.random() < 0.25 else [])
             world = with_guarantees(hit.world | {"duration_s": round(duration, 1)})
-            case = Case(world, first, interventions, script=Aftermath)
+            script = partial(Aftermath, last=last, joystick_from=hit.joystick_from)
+            case = Case(world, first, interventions, script=script, physics=physics)
             if case.scenario:
                 return case
         except (UnsuitableDrawError, InputError):
@@ -55,45 +69,24 @@ def aimed_case(seed: int) -> Case:
 
 
 @lru_cache(maxsize=1)
-def _probed_crossing(seed: int) -> tuple[Crossing, list[Encounter]]:
+def _probed_crossing(seed: int, physics: str) -> tuple[Crossing, list[Encounter]]:
     rng = Random(f"{seed} crossing")
+    draw, duration = (draw_hall, _HALL_PROBE_S) if is_in_hall(seed) else (draw_crossing, _PROBE_S)
     for _ in range(_ATTEMPTS):
-        crossing = draw_crossing(rng)
+        crossing = draw(rng)
         try:
-            probe = Case(crossing.world | {"duration_s": crossing.begins + _PROBE_S}, seed).make_engine()
+            probe = Case(
+                crossing.world | {"duration_s": crossing.begins + duration}, seed, physics=physics
+            ).make_engine()
         except InputError:
             continue
-        approaches = ClosestApproaches(crossing)
-        probe.observers.append(approaches)
-        run_in_memory(probe)
-        return crossing, approaches.encounters()
+        moments = CriticalMoments(crossing, probe)
+        probe.observers.append(moments)
+        with closing(probe.world):
+            run_in_memory(probe)
+        crossing.pauses = moments.pauses()
+        return crossing, moments.encounters()
     raise AssertionError(f"seed {seed} finds no valid crossing")
-
-
-class ClosestApproaches:
-    """Observes when each pair of robots is closest in the plane, or farthest apart if the crossing is tethered."""
-
-    def __init__(self, crossing: Crossing) -> None:
-        self._crossing = crossing
-        self._closest: dict[tuple[int, int], tuple[float, float]] = {}  # by pair: the distance, m, and the time, s
-
-    def record(self, record: TickRecord) -> None:
-        time = (record.tick + 1) / self._crossing.world["control"]["rate_hz"]  # the end of the tick
-        if time < self._crossing.begins:
-            return
-        # A vehicle stops at its setpoint, so that is where a fault leaves it.
-        places = np.array([status.reference[:2] for status in record.status])
-        distances = np.linalg.norm(places[:, None] - places, axis=-1) * (-1.0 if self._crossing.is_tethered else 1.0)
-        for pair in zip(*np.triu_indices(len(places), 1), strict=True):
-            self._closest[pair] = min(self._closest.get(pair, (np.inf, 0.0)), (float(distances[pair]), time))
-
-    def observe(self, path: Array) -> None:
-        pass
-
-    def encounters(self) -> list[Encounter]:
-        """Return those of the three most critical pairs."""
-        pairs = sorted(self._closest, key=self._closest.__getitem__)[:3]
-        return [Encounter(self._closest[pair][1], *[self._crossing.names[each] for each in pair]) for pair in pairs]
 
 
 def _aimed(closest: list[Encounter], rng: Random) -> Encounter:
@@ -104,25 +97,39 @@ def _aimed(closest: list[Encounter], rng: Random) -> Encounter:
 
 
 def _settling(world: dict[str, Any]) -> float:
-    """Return the time from the last fault until robots must move again, s. A robot that rejoins waits for a lease."""
-    return 2.0 * world["control"]["lost_after_s"] + 1.0
+    """Return the time from the last fault until robots must move again, s. A robot that rejoins waits for a lease.
+
+    If scanners keep the robots apart, it also waits until no other relies on its earlier position.
+    """
+    return 2.0 * world["control"]["lost_after_s"] + 1.0 + _PLACED_S * (world["control"].get("separation") == "scanner")
 
 
 class Aftermath(Script):
     """Watches the robots for `WATCH_S` after they should have resumed their work, and until no drone is landing."""
 
-    duties = ("A6", "A11")
+    duties = ("A6", "A9", "A11")
     jammed_s = math.inf
 
-    def __init__(self, engine: Engine, case: Case) -> None:
+    def __init__(self, engine: Engine, case: Case, last: float, joystick_from: float | None) -> None:
+        """The faults change for the `last` time then, s."""
         super().__init__(engine, case)
-        last, all_end = last_change(case.world)
-        self.calm_s = last if all_end else math.inf
+        self.calm_s = last if last_change(case.world)[1] else math.inf
         self.settle_s = _settling(case.world)
         if "late_ticks" in case.interventions:
             self.overruns = late_ticks(engine, case.seed, last + 1.0)
         self._ends_s = last + self.settle_s + WATCH_S
         self._statuses: Sequence[Status | None] = ()
+        self._joystick_from = math.inf if joystick_from is None else joystick_from
+        self._sticks = np.random.default_rng(case.seed).choice([-2.0, 0.0, 0.2, 2.0], (int(_JOYSTICK_S), 2))
+
+    def before_tick(self) -> dict[int, ExternalInput]:
+        """The joystick changes once per second."""
+        held = self.engine.time - self._joystick_from
+        if not 0.0 <= held < _JOYSTICK_S:
+            return {}
+        (forward, turn), (name,) = self._sticks[int(held)].tolist(), self.engine.scenario.external.takeover
+        robot = [each.name for each in self.engine.robots].index(name)
+        return {robot: ExternalInput(VelocityCommand(np.array([forward, 0.0, 0.0]), turn))}
 
     def after_tick(self, statuses: Sequence[Status | None]) -> None:
         self._statuses = statuses
@@ -138,14 +145,29 @@ class Aftermath(Script):
         return self.engine.time >= self._ends_s and not self.is_busy()
 
     def remaining(self, pending: list[Finding]) -> list[Finding]:
-        """No work can resume while a robot rightly asks for a person, and a tethered robot is in no jam."""
-        scenario = self.engine.scenario
+        """No work can resume while a robot rightly asks for a person, and a tethered robot is in no jam.
+
+        Any other robot that stands must give a reason.
+        """
+        scenario, statuses = self.engine.scenario, dict(enumerate(self._statuses))
         has_cause = scenario.sortie is not None or any(fault.position_m for fault in scenario.faults)
         if has_cause and any(status and status.reason in _NEEDS_A_PERSON for status in self._statuses):
             return []
-        tethered = tuple(
-            f"{robot.name} stands"
-            for robot, status in zip(self.engine.robots, self._statuses, strict=True)
-            if status and any(limit.startswith("link") for limit in status.active)
-        )
-        return [each for each in pending if not (each.kind == JAM and each.text.startswith(tethered))]
+        if crowded := [status.text for robot, status in statuses.items() if status and self._is_crowded(robot, status)]:
+            return [Finding(JAM, f"a robot asks for a person: {crowded[0]}")] if pending else []
+        names = {robot: f"{self.engine.robots[robot].name} stands" for robot, status in statuses.items() if status}
+        tethered = tuple(names[each] for each in names if any(one.startswith("link") for one in statuses[each].active))
+        silent = tuple(names[each] for each in names if statuses[each].reason is Reason.NONE)
+        return [
+            Finding("silent standstill", each.text) if each.kind == JAM and each.text.startswith(silent) else each
+            for each in pending
+            if not (each.kind == JAM and each.text.startswith(tethered))
+        ]
+
+    def _is_crowded(self, robot: int, status: Status) -> bool:
+        """Return whether a robot says that it is too close to another, and is truly within their separation."""
+        robots, places = self.engine.robots, self.engine.truth.position
+        other = next((index for index, each in enumerate(robots) if each.name == status.detail), None)
+        if status.reason is not Reason.NO_CLEARANCE or other is None:
+            return False
+        return math.dist(places[robot], places[other]) < separation(robots[robot].model, robots[other].model) + 0.1

@@ -177,7 +177,8 @@ def test_a_stored_task_follows_its_place_and_fails_without_it():
         ({"heading_rad": -1.57}, {}, "lines up at .* too near a wall"),
         ({"heading_rad": None}, {}, "heading_rad is missing"),
         ({"heading_rad": 90}, {}, "heading_rad is 90"),
-        ({"at_m": [0, 0.1]}, {}, "0.28 m from a wall, must be 0.35 m"),
+        ({"at_m": [0, 0.1]}, {}, "body 0.05 m into obstacles.0.; move it back"),
+        ({"approach_m": None, "backwards": True}, {}, "backwards is true, but approach_m is missing"),
         ({"at_m": [0, 0, 1.57]}, {}, "a rover has no altitude"),
         ({"controller": True}, {}, "set external.takeover"),
         (
