@@ -8,11 +8,12 @@
   speed zones, automatic doors, dead spots and people.
 
 A run without faults finds the critical moments. Four seeds each add one or two faults there, of which many never end:
-radios or nodes fail, robots shut down, restart or are carried, ticks are late, a pallet is put down, or a joystick rams.
+radios or nodes fail, robots shut down, restart or are carried, ticks are late, a pallet is put down, or a person drives
+with a joystick.
 
-A run fails on a finding of the campaign's judge. A contact is only counted if a breach of A6, A9 or A11 concerns its two
-bodies at that time. If all faults end, each robot must move again within 15 s beyond the waits of the protocols. One
-that stands in traffic and says so, or rightly asks for a person, counts as a *jam*. All of these are listed by seed.
+A run fails on a finding of the campaign's judge. A contact is only counted if a breach of A6, A9 or A11 concerns its
+two bodies at that time. If all faults end, each robot must move again within 15 s beyond the waits of the protocols.
+One that stands in traffic and says so, or rightly asks for a person, counts as a *jam*. Both are listed by seed.
 
 ``--without MUTANT ...`` tests the search itself. It applies each mutant of test/mutants/changes to a copy of the
 checkout, and reports the first seed that fails there. ``--write SEED`` writes the world of one seed.

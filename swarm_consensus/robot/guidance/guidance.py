@@ -118,11 +118,11 @@ class MotionGuidance:
         self.decision = TickDecision()
 
     def follow_orders(self, fleet: Ledger) -> None:
-        """Switch to a new task, trip, geofence or fleet."""
+        """Switch to a new task, geofence or fleet."""
         self.deadlock.follow(self._config, fleet)
         current = self._orders.current
-        has_new_goal = current.follow_trip(self.arbiter.trip_goal())
-        if current.take_change() or has_new_goal:
+        if current.take_change():
+            current.follow_trip(self.arbiter.trip_goal())
             self._geofence.order(current.area)
             self.mission.reconfigure()
 

@@ -19,8 +19,8 @@ FOLLOWED = (
     "safety/",
     "robot/",
     "network/",
-    "arrays",
-    "receipts",
+    "utilities/arrays",
+    "utilities/receipts",
     "systems/zones/",
     "agreement/lease",
     "agreement/semaphore",
@@ -34,7 +34,7 @@ PROPOSERS = (
     "systems/zones/approach",
     "systems/zones/status",
 )
-# what the shield needs only for line of sight, scans, people, margins, a fleet that changes, rectangles and zones
+# what the shield needs only for line of sight, scans, people, margins, a fleet that changes, bodies and zones
 BEYOND_S2 = (
     "sight/",
     "sensing/",
@@ -43,7 +43,7 @@ BEYOND_S2 = (
     "wall_margin",
     "ledger",
     "territor",
-    "rectangle/",
+    "body/",
     "teammate",
     "pairing",
     "zones",
@@ -71,7 +71,7 @@ def _imports(path: Path) -> list[str]:
 
 def groups() -> dict[str, list[Path]]:
     """Return the shield's files for S1 and S2, its other files, and those that give it its inputs and obey it."""
-    core = imported_from(SHIELD, ("network/", "arrays", *[f"safety/{each}" for each in BEYOND_S2]))
+    core = imported_from(SHIELD, ("network/", "utilities/", *[f"safety/{each}" for each in BEYOND_S2]))
     rest = sorted({path for root in ROOTS for path in imported_from(root, PROPOSERS)} - {*core})
     beyond = [path for path in rest if path.is_relative_to(PACKAGE / "safety")]
-    return {"S1 and S2": core, "line of sight, S11 to S18": beyond, "around": sorted({*rest} - {*beyond})}
+    return {"S1 and S2": core, "line of sight, S11 to S19": beyond, "around": sorted({*rest} - {*beyond})}

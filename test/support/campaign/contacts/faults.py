@@ -50,7 +50,12 @@ def all_radios_fail(crossing: Crossing, at: Encounter, rng: Random) -> None:
 def robots_are_cut_off(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """One robot, alone or with another."""
     others = [name for name in crossing.names if name not in (at.first, at.second)]
-    _partition(crossing, at.time, draw_end(rng, at.time), [[at.first, *rng.sample(others, rng.choice([0, 0, 1]))]])
+    _partition(
+        crossing,
+        at.time,
+        draw_end(rng, at.time),
+        [[at.first, *rng.sample(others, min(rng.choice([0, 0, 1]), len(others)))]],
+    )
 
 
 def radio_fails_one_way(crossing: Crossing, at: Encounter, rng: Random) -> None:
