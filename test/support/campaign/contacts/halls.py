@@ -15,9 +15,10 @@ from experiments.rectangles import DRIFT
 from campaign.contacts.crossings import RATE, Crossing
 from campaign.draft import between, rectangle
 
-_HALF_X, _HALF_Y = 5.5, 3.5  # m
-_FACE = -4.5  # m, x of the conveyor's end
+_HALF_X, _HALF_Y = 6.5, 3.5  # m
+_FACE = -5.7  # m, x of the conveyor's end
 _ROUNDS = 3
+PLACED_S = 10.0  # for which a robot stands after its admission, if scanners keep the robots apart
 _SCANNING = {"kind": "rover", "localisation_m": [0.03, 0.0], "scanner": {"range_m": 8}}
 VEHICLES = {
     "amr": _SCANNING | {"footprint_m": [0.89, 0.58], "speed_m_s": 1.2},
@@ -29,7 +30,7 @@ VEHICLES = {
 _FLEETS = (("amr",), ("long",), ("lidars",), ("amr", "low"), ("long", "low"), ("tall", "low"), ("amr", "tall"))
 _WEIGHTS = (4, 2, 1, 2, 1, 3, 1)  # two real lidars take several times as long
 _DOORS_M = {"amr": 1.0, "long": 1.05, "lidars": 1.0, "low": 1.15, "tall": 1.4}  # the narrowest that is drawn
-_STARTS_M = ([-2.4, -0.4], [2.0, 0.8], [3.8, -2.0])
+_STARTS_M = ([-3.8, -0.4], [1.6, 0.3], [4.4, -2.0])
 
 
 def draw_hall(rng: Random) -> Crossing:
@@ -57,7 +58,8 @@ def draw_hall(rng: Random) -> Crossing:
         "tasks": [_round_trips(rng, index) for index in range(len(robots))],
     }
     _add_rules(rng, world, door)
-    return Crossing(world, unit=1.8, fragile=[], begins=4.0, is_tethered=False)
+    is_late = world["control"].get("separation") == "scanner" and "starts" in world["control"]
+    return Crossing(world, unit=1.8, fragile=[], begins=4.0 + PLACED_S * is_late, is_tethered=False)
 
 
 def _walls(door: float) -> list[list[list[float]]]:
@@ -97,10 +99,10 @@ def _add_rules(rng: Random, world: dict[str, Any], door: float) -> None:
         world["control"]["starts"] = "anywhere"
     if rng.random() < 0.4:  # the far corners of the eastern room have no coverage
         world["control"]["separation"] = "scanner"
-        world["radio"] |= {"range_m": 4, "access_points_m": [[-2.5, 0.0], [0.5, 0.0]]}
+        world["radio"] |= {"range_m": 4, "access_points_m": [[-3.5, 0.0], [0.0, 0.0]]}
     zones = []
     if rng.random() < 0.5:
-        slow = rectangle(rng.choice([-3.0, 2.5]), 0.0, 1.5, 2.5)
+        slow = rectangle(rng.choice([-4.0, 2.5]), 0.0, 1.5, 2.5)
         zones.append({"name": "slow", "polygon_m": slow, "speed_m_s": rng.choice([0.3, 0.5])})
     if rng.random() < 0.2:
         zones.append({"name": "door", "polygon_m": rectangle(0.0, 0.0, 0.1, 0.5 * door), "door": True})

@@ -16,7 +16,7 @@ from campaign.cases import Case
 from campaign.contacts import hall_faults
 from campaign.contacts.crossings import Crossing, draw_crossing
 from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
-from campaign.contacts.halls import draw_hall
+from campaign.contacts.halls import PLACED_S, draw_hall
 from campaign.contacts.moments import CriticalMoments
 from campaign.draft import UnsuitableDrawError
 from campaign.findings import JAM, Finding
@@ -34,7 +34,7 @@ PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
 _HALL_PROBE_S = 16.0
 _JOYSTICK_S = 8.0
-_PLACED_S = 10.0
+_SILENT_S = 10.0  # for which a robot may stand without a reason; it first has to notice that it is blocked
 _LANDING_S = 45.0  # beyond `WATCH_S`, for a blind landing
 _ATTEMPTS = 200
 _NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
@@ -101,7 +101,7 @@ def _settling(world: dict[str, Any]) -> float:
 
     If scanners keep the robots apart, it also waits until no other relies on its earlier position.
     """
-    return 2.0 * world["control"]["lost_after_s"] + 1.0 + _PLACED_S * (world["control"].get("separation") == "scanner")
+    return 2.0 * world["control"]["lost_after_s"] + 1.0 + PLACED_S * (world["control"].get("separation") == "scanner")
 
 
 class Aftermath(Script):
@@ -119,6 +119,7 @@ class Aftermath(Script):
             self.overruns = late_ticks(engine, case.seed, last + 1.0)
         self._ends_s = last + self.settle_s + WATCH_S
         self._statuses: Sequence[Status | None] = ()
+        self._explained = [0.0] * len(engine.robots)  # s, when each robot last gave a reason
         self._joystick_from = math.inf if joystick_from is None else joystick_from
         self._sticks = np.random.default_rng(case.seed).choice([-2.0, 0.0, 0.2, 2.0], (int(_JOYSTICK_S), 2))
 
@@ -133,6 +134,9 @@ class Aftermath(Script):
 
     def after_tick(self, statuses: Sequence[Status | None]) -> None:
         self._statuses = statuses
+        for robot, status in enumerate(statuses):
+            if status is None or status.reason is not Reason.NONE:
+                self._explained[robot] = self.engine.time
 
     def is_busy(self) -> bool:
         """A drone that is in the air and does not follow its mission may yet land on another robot."""
@@ -147,7 +151,7 @@ class Aftermath(Script):
     def remaining(self, pending: list[Finding]) -> list[Finding]:
         """No work can resume while a robot rightly asks for a person, and a tethered robot is in no jam.
 
-        Any other robot that stands must give a reason.
+        Any other robot that stands must have given a reason.
         """
         scenario, statuses = self.engine.scenario, dict(enumerate(self._statuses))
         has_cause = scenario.sortie is not None or any(fault.position_m for fault in scenario.faults)
@@ -155,14 +159,19 @@ class Aftermath(Script):
             return []
         if crowded := [status.text for robot, status in statuses.items() if status and self._is_crowded(robot, status)]:
             return [Finding(JAM, f"a robot asks for a person: {crowded[0]}")] if pending else []
-        names = {robot: f"{self.engine.robots[robot].name} stands" for robot, status in statuses.items() if status}
-        tethered = tuple(names[each] for each in names if any(one.startswith("link") for one in statuses[each].active))
-        silent = tuple(names[each] for each in names if statuses[each].reason is Reason.NONE)
-        return [
-            Finding("silent standstill", each.text) if each.kind == JAM and each.text.startswith(silent) else each
-            for each in pending
-            if not (each.kind == JAM and each.text.startswith(tethered))
-        ]
+        return [found for each in pending for found in self._in_view_of_history(each)]
+
+    def _in_view_of_history(self, finding: Finding) -> list[Finding]:
+        """The judge has read only the last status of a robot that stands."""
+        for robot, status in enumerate(self._statuses):
+            if status is None or not finding.text.startswith(f"{self.engine.robots[robot].name} stands"):
+                continue
+            if finding.kind == JAM and any(limit.startswith("link") for limit in status.active):
+                return []
+            if status.reason is Reason.NONE:
+                is_silent = self._explained[robot] < self.engine.time - _SILENT_S
+                return [Finding("silent standstill" if is_silent else JAM, finding.text)]
+        return [finding]
 
     def _is_crowded(self, robot: int, status: Status) -> bool:
         """Return whether a robot says that it is too close to another, and is truly within their separation."""

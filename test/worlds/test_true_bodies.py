@@ -1,0 +1,229 @@
+"""A rover's true shape holds in every rule: beside obstacles and teammates, in zones, among people and at stations."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+from campaign.draft import rectangle
+from experiments.conveyors import CARRIER, WAYS, conveyor_world, handed_over, with_unheard_teammate
+from experiments.rectangles import AMR, BLIND, FRONT, NarrowSite, driven
+
+from swarm_consensus import Simulation
+from swarm_consensus.safety.reasons import Reason
+
+LONG = AMR | {"footprint_m": [1.2, 0.6], "speed_m_s": 1.0}
+LOW = {"kind": "rover", "like": "jackal", "localisation_m": [0.03, 0], "scanner": {"range_m": 6}}
+TALL = LOW | {"radius_m": 0.45, "speed_m_s": 1.0, "height_m": 0.38}
+SCANNERS = {"separation": "scanner", "starts": "anywhere"}
+
+
+def site(robots, duration, control=None, **keys):
+    """`robots` maps each name to its vehicle and its start."""
+    return {
+        "file_version": 1,
+        "name": "bodies",
+        "bounds_m": [[-6, -6], [12, 8]],
+        "radio": {"range_m": 40},
+        "control": {"rate_hz": 10} | (control or {}),
+        "vehicles": {name: vehicle for name, (vehicle, _) in robots.items()},
+        "robots": [{"name": name, "vehicle": name, "position_m": start} for name, (_, start) in robots.items()],
+        "mission": {"behaviour": "external"},
+        "expect": {"contacts": 0},
+        "duration_s": duration,
+    } | keys
+
+
+def played(world, goals=None, command=None, until=lambda _: False):
+    """Run a world with `goals` by time, s, or with one command for the first robot."""
+    sim = Simulation(world)
+    while not (sim.done or until(sim.state)):
+        commands = None if command is None else {sim.state.names[0]: command}
+        sim.step(goals=(goals or {}).get(round(sim.state.time, 1)), commands=commands)
+    return sim
+
+
+def pallet(gap, from_s=1):
+    return [{"polygon_m": rectangle(0.0, 0.29 + gap + 0.4, 0.6, 0.4), "known": False, "from_s": from_s}]
+
+
+def test_a_rectangle_drives_clear_of_a_pallet_beside_it_before_it_turns():
+    world = site({"a": (AMR, [0, 0])}, 25, obstacles=pallet(0.15))
+    sim = played(world, {2.0: {"a": (0, -3)}}, until=lambda state: state.positions[0, 1] < -1.0)
+    assert not sim.done
+    assert sim.verdict().held
+    assert not sim.verdict().breaches
+
+
+@pytest.mark.parametrize("near_zone", [0.05, 0.45], ids=["uses passages", "keeps its circle"])
+def test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it(near_zone):
+    vehicle = AMR | {"scanner": {"min_range_m": near_zone}}
+    sim = Simulation(site({"a": (vehicle, [0, 0])}, 6, obstacles=pallet(0.2)))
+    while not sim.done:
+        sim.step(commands={"a": [0, 0, 0, 2.0 * (sim.state.time > 2.0)]})
+    assert sim.verdict().held
+
+
+def test_a_disc_drives_away_from_something_that_is_put_down_within_its_margin():
+    near = [{"polygon_m": rectangle(-0.68, 0.0, 0.3, 0.3), "known": False, "from_s": 1}]
+    sim = played(site({"a": (LOW, [0, 0])}, 6, obstacles=near), {2.0: {"a": (3, 0)}})
+    assert sim.state.positions[0, 0] > 1.0
+
+
+@pytest.mark.slow
+def test_a_rectangle_that_is_switched_on_beside_a_parked_one_leaves_without_turning_into_it():
+    faults = [{"robot": "a", "shutdown_s": 1, "restart_s": 8, "position_m": [0, 1.6]}, {"robot": "b", "shutdown_s": 1}]
+    robots = {"server": ({"kind": "rover", "like": "rover"}, [10, 6]), "b": (LONG, [0, 2.4]), "a": (LONG, [0, -1])}
+    world = site(robots, 40, SCANNERS, faults=faults, mission={"behaviour": "external", "base": "server"})
+    sim = played(world, {22.0: {"a": (0, -3)}}, until=lambda state: state.time > 22 and state.positions[2, 1] < 0.5)
+    assert not sim.done
+    assert sim.verdict().held
+
+
+@pytest.mark.slow
+def test_a_robot_parks_so_far_from_one_that_has_shut_down_that_both_can_part_again():
+    faults = [{"robot": "a", "shutdown_s": 3, "restart_s": 19}]
+    world = site({"b": (LOW, [0, 2.5]), "a": (LONG, [0, 0])}, 60, SCANNERS, faults=faults)
+    goals = {12.0: {"b": (0, 0.75)}, 32.0: {"a": (0, -3), "b": (0, 5)}}
+    sim = played(world, goals, until=lambda state: state.positions[0, 1] - state.positions[1, 1] > 3)
+    assert not sim.done
+    assert sim.verdict().held
+
+
+@pytest.mark.slow
+def test_robots_that_are_put_down_too_close_to_part_stand_and_say_how_far_to_move_them():
+    faults = [{"robot": "a", "shutdown_s": 1, "restart_s": 6, "position_m": [0, 1.72]}]
+    world = site({"b": (LOW, [0, 2.5]), "a": (LONG, [0, -1])}, 24, SCANNERS, faults=faults)
+    sim = played(world, {19.0: {"a": (0, -3), "b": (0, 5)}})
+    assert [(each.reason, each.detail) for each in sim.state.status] == [(Reason.NO_CLEARANCE, name) for name in "ab"]
+    assert sim.state.status[0].text.startswith("too close to a: move it 0.")
+    assert abs(sim.state.headings[1]) < 0.01
+
+
+@pytest.mark.parametrize("forward", [0.0, 1.0])
+def test_no_corner_exceeds_the_limit_of_a_zone(forward):
+    zones = [{"name": "canteen", "polygon_m": rectangle(0.0, 0.0, 3.0, 3.0), "speed_m_s": 0.3}]
+    verdict = played(site({"a": (BLIND, [0, 0])}, 4, zones=zones), command=[forward, 0, 0, 3.0]).verdict()
+    assert verdict.held
+    assert 0.8 < verdict.metrics["zones"]["speed_share"] <= 1.0
+
+
+def test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them():
+    walk = [{"path_m": [[6, 0.3], [-5, 0.3]], "speed_m_s": 1.6}]
+    sim, rates = Simulation(site({"a": (AMR, [0, 0])}, 4.5, people={}, pedestrians=walk)), []
+    while not sim.done:
+        before = sim.state.headings[0]
+        turned = sim.step(commands={"a": [0, 0, 0, 3.0]}).headings[0] - before
+        rates.append(math.remainder(turned, math.tau) / sim.period)
+    assert max(rates) * 0.53 > 0.6
+    assert 0.1 < sim.verdict().metrics["pedestrian_contact_speed_m_s"] <= 0.3
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(3)
+@pytest.mark.parametrize(
+    ("way", "vehicle"), [*zip(WAYS, (AMR, FRONT, BLIND), strict=True), *[(way, CARRIER) for way in WAYS]]
+)
+def test_a_rectangle_docks_4_cm_from_a_conveyor_and_leaves(way, vehicle):
+    handover, has_left = handed_over(conveyor_world(way, vehicle=vehicle))
+    assert has_left
+    assert handover.gap == pytest.approx(0.04, abs=0.02)
+    assert handover.angle < 2.0
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("way", WAYS)
+def test_a_rectangle_docks_at_contact_while_a_teammate_is_unheard(way):
+    handover, has_left = handed_over(with_unheard_teammate(conveyor_world(way, gap=0.0, vehicle=AMR)))
+    assert has_left
+    assert handover.gap < 0.02
+
+
+@pytest.mark.slow
+def test_a_rectangle_that_restarts_at_the_conveyor_backs_out():
+    world = conveyor_world("nose first", vehicle=AMR)
+    world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": [-0.455, 0], "heading_rad": 0}]
+    world["tasks"][0]["stops"].pop(0)
+    sim = played(world, until=lambda state: state.time > 2 and state.positions[0, 0] < -1.5)
+    assert not sim.done
+    assert sim.verdict().held
+
+
+def docked_by_controller(gap):
+    """Return the verdict of a docking controller that drives straight on at full speed, and where the nose ends, m."""
+    world = conveyor_world("nose first", gap=gap, vehicle=AMR) | {"external": {"takeover": ["a"]}, "duration_s": 18}
+    world["robots"][0] |= {"position_m": [-1.6, 0], "heading_rad": 0}
+    world["places"][0]["controller"] = True
+    sim, drives = Simulation(world), False
+    while not sim.done:
+        drives = drives or (sim.state.status[0] is not None and sim.state.status[0].reason is Reason.NO_INPUT)
+        sim.step(commands={"a": [1.0, 0, 0, 0]} if drives else None)
+    return sim.verdict(), sim.state.positions[0, 0] + 0.445
+
+
+@pytest.mark.slow
+def test_a_docking_controller_reaches_a_charger_but_gets_no_further_than_its_position_error():
+    verdict, nose = docked_by_controller(0.0)
+    assert 0.0 < nose < 0.03 + 0.02 + 0.02  # the position error, the overrun, and the noise
+    assert (verdict.metrics["contacts"], verdict.metrics["station_contacts"]) == (0, 1)
+
+
+@pytest.mark.slow
+def test_a_touch_counts_as_a_contact_if_the_place_leaves_a_gap():
+    verdict, _ = docked_by_controller(0.035)
+    assert verdict.metrics["contacts"] == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("vehicle", [AMR, TALL], ids=["rectangle", "disc"])
+def test_a_rover_keeps_its_distance_from_a_box_that_is_left_at_the_station(vehicle):
+    world = conveyor_world("nose first", gap=0.05, vehicle=vehicle) | {"duration_s": 14}
+    world["robots"][0] |= {"position_m": [-1.6, 0], "heading_rad": 0}
+    world["obstacles"].append({"polygon_m": rectangle(-0.15, 0.1, 0.15, 0.1), "known": False})
+    sim = played(world)
+    assert 0.05 < -0.3 - (sim.state.positions[0, 0] + 0.45) < 0.15  # the scanner's error, and little more
+    assert sim.state.status[0].reason is Reason.BLOCKED or "scanned obstacle" in sim.state.status[0].active
+
+
+@pytest.mark.slow
+def test_a_tall_rover_docks_without_touching_a_low_one_that_is_wider_than_it_shows():
+    world = conveyor_world("nose first", gap=0.15, vehicle=TALL) | {"duration_s": 26}
+    world["control"] |= {"starts": "anywhere", "absent_after_s": 1, "lost_after_s": 2.5, "max_age_s": 0.5}
+    world["vehicles"]["low"] = LOW
+    world["places"][0]["approach_m"] = 1.5
+    world["robots"][0] |= {"position_m": [-2.6, 0], "heading_rad": 0}
+    world["robots"].append({"name": "off", "vehicle": "low", "position_m": [-0.6, 0], "joins_s": 1000})
+    sim = played(world)
+    assert 0.03 < math.dist(*sim.state.positions[:, :2]) - 0.45 - 0.333 < 0.2
+
+
+def test_a_rover_waits_for_a_switched_off_robot_that_passes_below_its_scan_plane():
+    world = site({"a": (TALL | {"height_m": 0.6}, [0, 0]), "b": (LOW, [3, 0])}, 6, {"starts": "anywhere"})
+    world["control"] |= {"absent_after_s": 1, "lost_after_s": 2.5, "max_age_s": 0.5}
+    world["robots"][1]["joins_s"] = 1000
+    assert "position unknown" in played(world).state.status[0].text
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(20))
+def test_a_rectangle_passes_a_door_of_one_metre_while_a_teammate_is_unheard(seed):
+    world = NarrowSite("door", seed, width=1.0).world(CARRIER if seed else AMR)
+    corner = NarrowSite("door", seed).placed(-4.2 - 3.2j)
+    world = with_unheard_teammate(world)
+    world["robots"][1]["position_m"] = corner
+    run = driven(world, seed)
+    assert run.contacts == 0
+    assert run.time < math.inf
+
+
+@pytest.mark.slow
+def test_robots_allow_for_a_retired_robot_that_never_heard_of_it_and_is_a_quorum_by_itself():
+    notices = [{"at_s": 6, "robot": "a", "word": word, "force": word == "away"} for word in ("away", "retire")]
+    world = site({"a": (LOW, [0, 0]), "b": (LOW, [3, 0])}, 24, SCANNERS, notices=notices)
+    world |= {"faults": [{"robot": "a", "crash_s": 2}]}
+    sim = played(world)
+    robot = sim._loop.agents[1].parts
+    assert robot.admission.fleet.is_revoked(0)
+    assert robot.shield.filter.teammates.nearest is not None
