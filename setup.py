@@ -116,6 +116,7 @@ COMPILED = (
     "safety/base_case.py",
     "safety/blind_landing.py",
     "safety/census.py",
+    "safety/clearances.py",
     "safety/corridor.py",
     "safety/cylinder.py",
     "safety/gate.py",

@@ -30,7 +30,7 @@ from rich.table import Table
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.scenario import Mission, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place

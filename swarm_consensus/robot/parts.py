@@ -25,7 +25,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.radio.transceiver import Transceiver
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.tracking import VehicleTracking
-from swarm_consensus.safety.filter import turning_clearance, wall_clearance
+from swarm_consensus.safety.clearances import turning_clearance, wall_clearance
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.territories import Territories
 

@@ -13,8 +13,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from swarm_consensus.safety.clearances import CLEARANCE, turning_clearance
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.filter import CLEARANCE, SafetyFilter, turning_clearance
+from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.terrain import ground_at

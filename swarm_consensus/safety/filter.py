@@ -11,10 +11,17 @@ import numpy as np
 
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.body.rule import BodyRule
-from swarm_consensus.safety.body.shape import NOISE, STEERING, BodyShape
-from swarm_consensus.safety.config import SafetyConfig, sight_room
+from swarm_consensus.safety.clearances import (
+    CLEARANCE,
+    corridor_clearance,
+    parking_clearance,
+    passage_clearance,
+    turning_clearance,
+    uses_passages,
+)
+from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.corridor import CorridorRule, overrun
+from swarm_consensus.safety.corridor import CorridorRule
 from swarm_consensus.safety.cylinder import keep_outside
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
@@ -33,7 +40,6 @@ from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.safety.walls import WallPiece
 from swarm_consensus.utilities.arrays import Array, Vector
 
-CLEARANCE: Final = 0.02  # m, between a wall and a body at its tracking error bound
 _LOWEST, _HIGHEST = Limit("floor"), Limit("ceiling")
 _NEAR: Final = [Limit("near", robot) for robot in range(ROBOTS)]  # labels of the constraints, by robot index
 _LINK: Final = [Limit("link", robot) for robot in range(ROBOTS)]
@@ -76,66 +82,6 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, _NEAR[robot])
         if holds[robot] and max_lengths[robot] - far[robot] - rho[robot] < horizon + step:
             keep_linked(into, places.span(robot), max_lengths[robot], rho[robot], step, gain, _LINK[robot])
-
-
-def wall_clearance(config: SafetyConfig) -> float:
-    """Return the least distance from the setpoint to walls and the fence at which a robot can drive, m.
-
-    Only a rectangular rover needs less than its `turning_clearance`.
-    """
-    vehicle, turning = config.vehicle, turning_clearance(config)
-    if vehicle.footprint is None or config.senses_walls:
-        return turning
-    shape = BodyShape(vehicle)
-    noise: float = max(NOISE - max([0.0, *[each.error for each in vehicle.scanners]]), 0.0)  # unless scans need it too
-    beside: float = max(shape.half_width + shape.margin + noise, _sight_clearance(config)) + STEERING
-    return min(beside, turning) if shape.radius + shape.margin < turning + STEERING else turning
-
-
-def uses_passages(config: SafetyConfig) -> bool:
-    """Return whether a robot drives where its bounding circle does not fit."""
-    return wall_clearance(config) < turning_clearance(config)
-
-
-def turning_clearance(config: SafetyConfig) -> float:
-    """Return the distance from the setpoint to walls and the fence that the bounding circle needs to creep, m."""
-    me, vehicle = config.roster[config.index], config.vehicle
-    full: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
-    if not vehicle.on_axle:
-        return full
-    creeping: float = me.radius + vehicle.creep_reach + vehicle.uncertainty + CLEARANCE
-    if config.senses_walls:
-        return max(creeping, sight_room(config.roster, me) + vehicle.uncertainty)
-    if not config.blocking:
-        return creeping
-    return min(max(creeping, _sight_clearance(config)), full)
-
-
-def _passage_clearance(config: SafetyConfig) -> float:
-    """Return the distance from the setpoint to mapped walls in a passage, m."""
-    body: float = config.vehicle.inner_radius
-    return max(body, _sight_clearance(config))
-
-
-def corridor_clearance(config: SafetyConfig) -> float:
-    """Return the distance from the setpoint to mapped walls in an approach corridor, m."""
-    vehicle = config.vehicle
-    body: float = vehicle.inner_radius - vehicle.offset - overrun(vehicle)
-    circle: float = vehicle.radius - vehicle.offset
-    return max(body, min(_sight_clearance(config), circle))
-
-
-def _sight_clearance(config: SafetyConfig) -> float:
-    """The ends of a link must stay farther from walls than its line of sight."""
-    sight: float = max([peer.reach + math.hypot(*peer.localisation) for peer in config.roster]) + 2.0 * CLEARANCE
-    return sight if config.blocking else 0.0
-
-
-def parking_clearance(config: SafetyConfig) -> float:
-    """Return the distance from the setpoint to a closed parking area, which contains only the centres of robots, m."""
-    me, largest = config.roster[config.index], max([peer.radius for peer in config.roster])
-    clearance: float = me.radius + me.reach + config.vehicle.uncertainty + largest + CLEARANCE
-    return clearance
 
 
 def _body_rule(config: SafetyConfig, clearance: float) -> BodyRule | None:
@@ -229,8 +175,9 @@ class SafetyFilter:
         assert self.teammates is not None
         own, clearance, body = peers.here, turning_clearance(self._config) - CLEARANCE, self.body
         creeps = body is not None and body.creeps
-        is_clear = not creeps and self._space.is_clear(own, clearance)
-        off_floor = 0.0 if is_clear or body is None else body.off_floor
+        off_floor = 0.0
+        if body is not None and (creeps or not self._space.is_clear(own, clearance)):
+            off_floor = max(body.off_floor, 0.0 if creeps else CLEARANCE)  # the gate keeps it on only in creep mode
         self.teammates.observe(peers, speed, is_admitted, has_joystick)
         self.teammates.update(peers, self.outline is not None, creeps, off_floor)
 
@@ -351,7 +298,7 @@ class SafetyFilter:
     def _keep_close(self, into: Constraints, own: RobotPlace) -> None:
         """The gate keeps the body from walls. An ordered fence keeps the full clearance."""
         is_fenced = self.body is not None and self.body.is_fenced
-        least = _passage_clearance(self._config) if self.corridor.active is None else corridor_clearance(self._config)
+        least = passage_clearance(self._config) if self.corridor.active is None else corridor_clearance(self._config)
         self._walls = []
         for wall in self._space.within(own, self.clearance + self.horizon):
             is_gated = is_fenced or wall.limit.kind != "fence"

@@ -91,6 +91,11 @@ class VehicleModel:
         """Radius of the largest disc about its centre that its body fills, m."""
         return self.radius if self.footprint is None else 0.5 * min(self.footprint)
 
+    @property
+    def sees_around(self) -> bool:
+        """Whether its scanners cover a full turn together."""
+        return sum([each.field_of_view for each in self.scanners]) >= 0.99 * math.tau
+
     def fastest_point(self, forward: float, yaw_rate: float, left: float = 0.0) -> float:
         """Return the speed of the body's fastest point, m/s, for a velocity in its own frame, m/s and rad/s.
 

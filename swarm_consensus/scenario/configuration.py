@@ -14,8 +14,8 @@ from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.destination import Destination
+from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import Peer, PeopleModel
-from swarm_consensus.safety.filter import uses_passages
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.teammate_model import TeammateModel
 from swarm_consensus.scenario import Mission, Scenario

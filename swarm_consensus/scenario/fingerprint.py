@@ -58,6 +58,8 @@ def fingerprint_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Fingerp
         ROSTER: [robot.name for robot in founders],
         "vehicle": [_vehicle(robot) for robot in founders],
         "start": _plain(starts) if scenario.control.starts == "file" else None,
+        # release 0.5.0 assumes that such rectangles keep their bounding circle from walls
+        "passages": (scenario.control.separation == "scanner" and any(e.model.footprint for e in founders)) or None,
     }
     return Fingerprint.of(settings)
 

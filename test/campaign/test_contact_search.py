@@ -2,19 +2,30 @@
 
 from __future__ import annotations
 
+from random import Random
+
 import pytest
+from campaign.cases import Case
 from campaign.contacts.faults import FOR_EVER, last_change
+from campaign.contacts.halls import VEHICLES, draw_hall
 from campaign.contacts.search import aimed_case
 from campaign.findings import failures
 from campaign.runs import run
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(8)
+@pytest.mark.release_after(9)
 @pytest.mark.parametrize("seed", range(100))
 def test_aimed_faults_cause_no_contact_and_no_standstill(seed: int) -> None:
     found = failures(run(aimed_case(seed)))
     assert not found, f"{found[0]}; write the world: python bench/campaigns/contacts.py --write {seed}"
+
+
+@pytest.mark.slow
+def test_every_drawn_building_is_a_valid_world_so_that_no_fleet_is_left_out() -> None:
+    worlds = [draw_hall(Random(seed)).world | {"duration_s": 10} for seed in range(30)]
+    assert all(Case(world).scenario for world in worlds)
+    assert {name for world in worlds for name in world["vehicles"]} == VEHICLES.keys()
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 # The test that detected each mutant. These tests stay in CI. Written by the benchmark source_mutants.
 a barrier closes without a majority: test/systems/squads/test_parts.py::test_a_barrier_takes_more_than_half_of_the_squads
 a blocked robot gives its load back: test/systems/tasks/deliveries/test_task_actions.py::test_a_robot_that_is_blocked_with_a_load_keeps_its_task
+a body may go any way into a station: test/worlds/test_true_bodies.py::test_no_command_swings_a_docked_rectangle_deep_into_the_conveyor
 a border constrains nothing: test/safety/test_territory_rules.py::test_a_holder_moves_without_a_radio_up_to_its_border
 a broadcast delivers on echoes: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast echoes every value: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
@@ -10,8 +11,10 @@ a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_
 a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
 a closed zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_leaves_a_closed_zone_but_does_not_enter_again
 a command passes without a check of its arc: test/robot/test_pass_through.py::test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it
+a corridor halves the clearance: test/safety/test_rectangle.py::test_in_a_corridor_a_rover_keeps_its_whole_margin_from_what_is_not_the_station
 a corridor has no sides and no end: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
 a corridor has no speed limit: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
+a corridor keeps no margin from scans: test/safety/test_rectangle.py::test_in_a_corridor_a_rover_keeps_its_whole_margin_from_what_is_not_the_station
 a decision needs only a majority: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[small_quorum]
 a delayed submission is not checked again: test/systems/tasks/board/test_history.py::test_a_submission_that_was_delayed_beyond_the_boards_memory_is_refused
 a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
@@ -90,7 +93,11 @@ a rectangle ignores new returns: test/safety/test_rectangle.py::test_something_t
 a rectangle ignores odometry noise: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]
 a rectangle ignores the heading error: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]
 a rectangle ignores the position error: test/safety/test_rectangle.py::test_a_slow_turn_ends_before_a_mapped_wall_although_all_errors_hide_it[1.0]
+a rectangle leaves the floor of its teammates: test/worlds/test_true_bodies.py::test_a_rectangle_stays_where_its_teammates_assume_that_it_moves
 a rectangle presumes its circle free in a door: test/safety/test_rectangle.py::test_a_rover_reverses_only_over_floor_that_it_has_seen
+a rectangle that keeps its circle ignores what has come near: test/worlds/test_true_bodies.py::test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it[keeps its circle]
+a rectangle turns although it has no gap: test/worlds/test_true_bodies.py::test_a_rectangle_without_a_gap_to_a_teammate_does_not_even_turn
+a rectangle with a blind sector relies on its scans: test/worlds/test_true_bodies.py::test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss[in its blind sector]
 a remembered scan has no margin across its beams: test/safety/sensing/test_declared_limits.py::test_remembered_scan_allows_for_an_error_across_its_beams
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
@@ -128,6 +135,7 @@ a robot stays below a descending drone: test/worlds/test_landings.py::test_the_c
 a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a robot that keeps failing stays in service: test/systems/tasks/deliveries/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
+a robot that was retired by force stays away: test/worlds/test_true_bodies.py::test_robots_allow_for_a_retired_robot_that_never_heard_of_it_and_is_a_quorum_by_itself
 a robot turns in a shut door: test/systems/zones/test_door_requests.py::test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn
 a robot with holes vouches for names: test/systems/tasks/board/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
@@ -138,12 +146,14 @@ a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_tha
 a run of returns spans any gap: test/safety/test_teammate_rule.py::test_a_teammate_beside_an_unmapped_wall_is_no_part_of_it
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
 a scan of any age allows a command: test/safety/test_teammate_rule.py::test_an_old_scan_allows_no_command
+a scanner shows a robot of any height: test/worlds/test_true_bodies.py::test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss[below its scan plane]
 a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
 a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-joystick-ideal]
 a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
+a speed limit ignores the corners: test/worlds/test_true_bodies.py::test_no_corner_exceeds_the_limit_of_a_zone[0.0]
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
 a stated load ends with its task: test/systems/tasks/deliveries/test_loads.py::test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart[actions0-answers0-a]
 a sweep has no seam: test/safety/test_teammate_rule.py::test_a_thin_post_can_be_a_teammate_only_at_the_seam_of_the_sweep[-9.9-True]
@@ -157,6 +167,7 @@ a take-off ignores where a lost drone may be: test/systems/tasks/surveys/test_su
 a task holder acts without a lease: test/systems/tasks/deliveries/test_task_actions.py::test_the_lease_of_a_task_ends_by_the_holders_own_clock
 a task update needs no token: test/systems/tasks/board/test_task_board.py::test_former_holder_cannot_finish_a_task_even_if_it_holds_it_again
 a task's data is rounded: test/ground_station/gateway/test_gateway_http.py::test_the_numbers_in_the_data_keep_their_digits
+a teammate is only as wide as it shows: test/worlds/test_true_bodies.py::test_a_tall_rover_docks_without_touching_a_low_one_that_is_wider_than_it_shows
 a territory dates from its claim: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
 a territory grows by narrowing: test/safety/test_territory_rules.py::test_a_territory_can_only_be_narrowed[2.5-False]
 a tie is a quorum: test/robot/test_membership_ledger.py::test_only_the_half_with_the_first_robot_is_a_quorum
@@ -189,14 +200,19 @@ any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_len
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 any link with a witness is released: test/safety/test_topology_control.py::test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks[True]
 any picture beside a lane replaces its own: test/systems/tasks/surveys/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
+any program counts as a joystick: test/worlds/test_true_bodies.py::test_only_the_takeover_input_lifts_the_stop_out_of_contact
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
+corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them
+creep mode ends beside unseen floor: test/safety/test_rectangle.py::test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector
+creep mode ends without room: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 drones do not keep right: test/safety/test_columns.py::test_four_drones_with_plain_gps_form_a_roundabout
 each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 elections never time out apart: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
 entries of another log are accepted: test/agreement/test_log_identity.py::test_a_lone_old_log_is_set_aside_whole_and_its_member_joins
 every link through walls counts as short: test/safety/test_shield_rules.py::test_a_link_that_is_too_long_to_pass_a_wall_keeps_its_line_of_sight
+every mapped wall counts as the station: test/safety/test_rectangle.py::test_in_a_corridor_a_rover_keeps_its_margin_from_a_mapped_wall_that_is_not_the_station
 every world has stacked flight: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 frames with unknown territories are used: test/safety/test_territories.py::test_an_invalid_territory_is_not_stored_and_its_senders_frames_do_not_count[invalid0]
 freshness counts from the last request: test/systems/operators/test_authority.py::test_correct_gate_passes_the_scripted_scenario
@@ -218,8 +234,6 @@ only departures are merged: test/robot/test_membership_ledger.py::test_a_ledger_
 other content counts as a repetition: test/ground_station/gateway/test_swarm_client.py::test_a_repetition_returns_the_state_and_other_content_is_a_conflict
 own links near walls rank higher: test/safety/test_topology_control.py::test_link_graph_stays_connected_with_walls_and_relaying[0]
 parking areas stay open for a robot with a state: test/worlds/test_known_contacts.py::test_running_rover_keeps_out_of_the_parking_area_to_which_another_is_carried[0]
-passage mode ends beside unseen floor: test/safety/test_rectangle.py::test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector
-passage mode ends without room: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 people do not walk: test/safety/test_shield_rules.py::test_the_speed_among_people_lets_the_robot_slow_down_before_one_arrives[0.2]
 raft acknowledges before it stores: test/agreement/test_mutants.py::test_unmutated_raft_passes_the_scene[forgotten_entry]
 raft acknowledges before the entries are durable: test/agreement/test_write_behind.py::test_a_vote_and_an_acknowledgement_leave_only_once_they_are_durable
@@ -311,6 +325,7 @@ shared views hide the shadows: test/robot/test_shared_views.py::test_an_old_view
 sidestepping has no budget: test/worlds/test_laws.py::test_sidestepping_ends_and_the_verdict_says_that_it_has_turned_the_law
 snapshot chunks are repeated under congestion: test/agreement/test_raft_rules.py::test_congestion_holds_snapshot_chunks_back_until_it_clears
 teammates count as stationary obstacles: test/safety/test_teammate_rule.py::test_robots_that_drive_at_each_other_come_close_without_touching
+teammates expect no rectangle in a passage: test/safety/test_teammate_rule.py::test_a_rectangle_may_hide_in_a_door_that_its_circle_does_not_fit
 the altitude band has no ceiling: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[1.0-3.0]
 the driver ignores switches: test/vehicles/test_cancelled_orders.py::test_safety_switch_counts_although_the_autopilot_would_arm[SimulatedArduPilot]
 the driver retries after a refusal: test/vehicles/test_cancelled_orders.py::test_repair_does_not_start_the_motors[before the order-refuse-refused-SimulatedArduPilot]
@@ -318,6 +333,7 @@ the ends of a link have more room: test/safety/test_sight_cells.py::test_no_move
 the fallback of separation ignores the other tail: test/safety/test_shield_rules.py::test_a_robot_that_is_too_near_a_segment_approaches_neither_of_its_ends
 the filter has no speed limit: test/safety/test_constraints.py::test_the_result_is_within_the_speed_limit_however_fast_the_request
 the floor ignores the altitude of the tail: test/safety/test_terrain.py::test_tail_that_is_still_low_keeps_the_setpoint_from_leading_it_over_an_edge
+the gate checks no turn beside what has come near: test/worlds/test_true_bodies.py::test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it[uses passages]
 the gate forgets its commands: test/safety/test_rectangle.py::test_a_command_that_has_not_taken_effect_counts_as_momentum
 the gate ignores speed limits: test/systems/zones/test_speed_limits.py::test_the_gate_limits_a_command_from_any_controller
 the gate ignores the rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
@@ -362,3 +378,4 @@ voters change at once: test/agreement/test_settings.py::test_changing_two_voters
 votes are not verified: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[silent+forges]
 wall cells are points: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 walls constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_before_a_mapped_wall
+zones ignore reported position errors: test/systems/zones/test_speed_limits.py::test_a_reported_position_error_widens_every_zone

@@ -16,7 +16,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.sortie.landing_site import LandingSite
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.filter import parking_clearance, wall_clearance
+from swarm_consensus.safety.clearances import parking_clearance, wall_clearance
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import Shield

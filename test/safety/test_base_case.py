@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from safety.lone_shield import EAST, NORTH, LoneShield
 
-from swarm_consensus.safety.filter import CLEARANCE, wall_clearance
+from swarm_consensus.safety.clearances import CLEARANCE, wall_clearance
 from swarm_consensus.safety.reasons import Reason
 
 WALL = {"polygon_m": [[2, -1], [3, -1], [3, 1], [2, 1]]}

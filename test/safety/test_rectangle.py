@@ -19,7 +19,8 @@ from swarm_consensus.robot.messages import Odometry, TickInput, VelocityCommand
 from swarm_consensus.safety.body.momentum import Momentum
 from swarm_consensus.safety.body.rule import BodyRule
 from swarm_consensus.safety.body.shape import HEADING_ERROR, NOISE, BodyShape, Travel, corners_at, outline_at
-from swarm_consensus.safety.filter import turning_clearance
+from swarm_consensus.safety.clearances import turning_clearance
+from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.sensing.outline import SCAN, UNSEEN
 from swarm_consensus.safety.sensing.scan import Scan, cleaned
@@ -44,6 +45,7 @@ class GatedRover:
         self.polygons = [each.polygon_m for each in scenario.obstacles]
         self.rule = BodyRule(self.config, turning_clearance(self.config), uses_passages=True)
         self.gate = CommandGate(self.config, self.rule)
+        self.corridor: ApproachCorridor | None = None
         self.response = RoverResponse(self.config.vehicle, STEP)
         self.position, self.heading, self.tick = complex(position), heading, 0
 
@@ -59,7 +61,7 @@ class GatedRover:
             found.append(cleaned(scan, model))
         self.rule.momentum.observe(*self.response.velocity, 0.0)
         self.rule.observe((seen, self.heading + turned), found, 0.0)
-        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config), None, False)
+        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config), self.corridor, False)
         self.gate.open(self.tick, self.rule.speed)
 
     def drive(self, speed: float, yaw_rate: float, duration: float = PERIOD) -> float:
@@ -163,6 +165,25 @@ def test_a_rover_stops_before_a_wall_that_its_last_scan_has_placed_too_far() -> 
         rover.look(-0.03, scans=False)
         gaps.append(rover.drive(0.08, 0.0))
     assert rover.rule.shape.sway < min(gaps) < 0.06
+
+
+def test_in_a_corridor_a_rover_keeps_its_whole_margin_from_what_is_not_the_station() -> None:
+    rover, gaps = GatedRover(AMR, 2.2), []
+    rover.corridor = ApproachCorridor(2.45, 0.0, 0.0, 1.0)  # to the end of the aisle, which is not on the map
+    rover.look(longer=0.05)
+    for _ in range(60):
+        rover.look(-0.03, scans=False)
+        gaps.append(rover.drive(0.08, 0.0))
+    assert rover.rule.shape.sway < min(gaps) < 0.06
+
+
+def test_in_a_corridor_a_rover_keeps_its_margin_from_a_mapped_wall_that_is_not_the_station() -> None:
+    rover, gaps = GatedRover(BLIND, -1.5 + 0.5j), []
+    rover.corridor = ApproachCorridor(-4.55, 0.5, math.pi, 3.0)  # to the outer wall behind it
+    for _ in range(90):
+        rover.look(-0.03 - NOISE)
+        gaps.append(rover.drive(0.3, 0.0))
+    assert 0.01 < min(gaps) < 0.08
 
 
 @pytest.mark.slow

@@ -10,8 +10,8 @@ from peer_frames import echo
 from safety.lone_shield import EAST, NORTH, SOUTH, LoneShield
 
 from swarm_consensus.network.frame import Sighting, Sightings
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.sensing.people import PeopleLimit

@@ -8,6 +8,7 @@ from random import Random
 import numpy as np
 import pytest
 import shapely
+from experiments.rectangles import AMR
 from scanning_fleet import JACKAL, scanning
 from two_halls import box
 
@@ -15,7 +16,7 @@ from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.teammates.floor import GAP
+from swarm_consensus.safety.teammates.floor import GAP, TeammateFloor
 from swarm_consensus.safety.teammates.path_length import PathLength
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -254,3 +255,11 @@ def test_commands_alone_bound_the_path_and_the_time_to_rest(vehicle):
         rest = [abs(response.advance(last * (step < held), 0.0)[0]) for step in range(1600)]
         assert not last or sum(rest) <= length + 1e-6
         assert sum(rest[round((config.teammates.window - 0.4) / STEP) :]) <= 0.005  # a sweep may be 0.4 s old
+
+
+def test_a_rectangle_may_hide_in_a_door_that_its_circle_does_not_fit():
+    jambs = [box(-0.1, 0.5, 0.1, 30), box(-0.1, -30, 0.1, -0.5)]
+    rover, _ = rovers([[-3, 0], [3, 0]], (AMR | {"speed_m_s": 1.0},) * 2, jambs)
+    model = rover.config.teammates
+    (floor,) = TeammateFloor(rover.config, model).by_shape([], 5.0).values()
+    assert [bool(shapely.contains_xy(floor, *point)) for point in ((0.0, 0.15), (0.45, 3.0))] == [True, False]

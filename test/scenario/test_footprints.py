@@ -149,3 +149,18 @@ def test_preflight_does_not_take_a_door_jamb_for_the_robot_itself(beside: float,
         meter.arrived(time, time)
         meter.take(time, Scan(0, time, ranges, (0.0, 0.0, 0.1), 0.0, -math.pi, math.tau / 360, 0.05, 12.0), (0.0, 0.0))
     assert bool(meter.measured(0.2).body) == is_own
+
+
+CORNERS = [[0.445, 0.29], [0.445, -0.29], [-0.3, -0.29], [-0.3, 0.29]]
+
+
+@pytest.mark.parametrize("given", [CORNERS, json.dumps(CORNERS)], ids=["list", "text"])
+def test_the_corners_of_a_nav2_footprint_become_the_rectangle_about_the_axle(given: Any) -> None:
+    assert model_of(parsed(level("door").world(AMR | {"footprint_m": given})), "amr").footprint == (LENGTH, WIDTH)
+
+
+@pytest.mark.parametrize("given", [CORNERS[:2], [*CORNERS, [1, "x"]], [*CORNERS, 1], "[[1, 2], [3]]"])
+def test_a_faulty_list_of_corners_is_refused_once(given: Any) -> None:
+    with pytest.raises(InputError, match="or 3 to 1000 corners") as refusal:
+        parsed(level("door").world(AMR | {"footprint_m": given}))
+    assert str(refusal.value).count("footprint_m") == 1

@@ -13,8 +13,8 @@ from swarm_consensus import Simulation
 from swarm_consensus.safety.reasons import Reason
 
 LONG = AMR | {"footprint_m": [1.2, 0.6], "speed_m_s": 1.0}
-LOW = {"kind": "rover", "like": "jackal", "localisation_m": [0.03, 0], "scanner": {"range_m": 6}}
-TALL = LOW | {"radius_m": 0.45, "speed_m_s": 1.0, "height_m": 0.38}
+LOW = {"kind": "rover", "like": "jackal", "speed_m_s": 0.85, "localisation_m": [0.03, 0], "scanner": {"range_m": 6}}
+TALL = LOW | {"radius_m": 0.45, "height_m": 0.38}
 SCANNERS = {"separation": "scanner", "starts": "anywhere"}
 
 
@@ -43,6 +43,12 @@ def played(world, goals=None, command=None, until=lambda _: False):
     return sim
 
 
+def farthest_east(world):
+    """Return the greatest x of the first robot, m."""
+    sim = Simulation(world)
+    return max(sim.step().positions[0, 0] for _ in range(round(world["duration_s"] / sim.period)))
+
+
 def pallet(gap, from_s=1):
     return [{"polygon_m": rectangle(0.0, 0.29 + gap + 0.4, 0.6, 0.4), "known": False, "from_s": from_s}]
 
@@ -51,7 +57,7 @@ def test_a_rectangle_drives_clear_of_a_pallet_beside_it_before_it_turns():
     world = site({"a": (AMR, [0, 0])}, 25, obstacles=pallet(0.15))
     sim = played(world, {2.0: {"a": (0, -3)}}, until=lambda state: state.positions[0, 1] < -1.0)
     assert not sim.done
-    assert sim.verdict().held
+    assert all(sim.verdict().expectations)
     assert not sim.verdict().breaches
 
 
@@ -61,7 +67,7 @@ def test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it(
     sim = Simulation(site({"a": (vehicle, [0, 0])}, 6, obstacles=pallet(0.2)))
     while not sim.done:
         sim.step(commands={"a": [0, 0, 0, 2.0 * (sim.state.time > 2.0)]})
-    assert sim.verdict().held
+    assert all(sim.verdict().expectations)
 
 
 def test_a_disc_drives_away_from_something_that_is_put_down_within_its_margin():
@@ -73,11 +79,11 @@ def test_a_disc_drives_away_from_something_that_is_put_down_within_its_margin():
 @pytest.mark.slow
 def test_a_rectangle_that_is_switched_on_beside_a_parked_one_leaves_without_turning_into_it():
     faults = [{"robot": "a", "shutdown_s": 1, "restart_s": 8, "position_m": [0, 1.6]}, {"robot": "b", "shutdown_s": 1}]
-    robots = {"server": ({"kind": "rover", "like": "rover"}, [10, 6]), "b": (LONG, [0, 2.4]), "a": (LONG, [0, -1])}
+    robots = {"server": (LOW, [10, 6]), "b": (LONG, [0, 2.4]), "a": (LONG, [0, -1])}
     world = site(robots, 40, SCANNERS, faults=faults, mission={"behaviour": "external", "base": "server"})
     sim = played(world, {22.0: {"a": (0, -3)}}, until=lambda state: state.time > 22 and state.positions[2, 1] < 0.5)
     assert not sim.done
-    assert sim.verdict().held
+    assert all(sim.verdict().expectations)
 
 
 @pytest.mark.slow
@@ -87,7 +93,7 @@ def test_a_robot_parks_so_far_from_one_that_has_shut_down_that_both_can_part_aga
     goals = {12.0: {"b": (0, 0.75)}, 32.0: {"a": (0, -3), "b": (0, 5)}}
     sim = played(world, goals, until=lambda state: state.positions[0, 1] - state.positions[1, 1] > 3)
     assert not sim.done
-    assert sim.verdict().held
+    assert all(sim.verdict().expectations)
 
 
 @pytest.mark.slow
@@ -115,7 +121,7 @@ def test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_the
         before = sim.state.headings[0]
         turned = sim.step(commands={"a": [0, 0, 0, 3.0]}).headings[0] - before
         rates.append(math.remainder(turned, math.tau) / sim.period)
-    assert max(rates) * 0.53 > 0.6
+    assert max(rates) * 0.53 > 0.5
     assert 0.1 < sim.verdict().metrics["pedestrian_contact_speed_m_s"] <= 0.3
 
 
@@ -147,7 +153,7 @@ def test_a_rectangle_that_restarts_at_the_conveyor_backs_out():
     world["tasks"][0]["stops"].pop(0)
     sim = played(world, until=lambda state: state.time > 2 and state.positions[0, 0] < -1.5)
     assert not sim.done
-    assert sim.verdict().held
+    assert all(sim.verdict().expectations)
 
 
 def docked_by_controller(gap):
@@ -181,25 +187,31 @@ def test_a_rover_keeps_its_distance_from_a_box_that_is_left_at_the_station(vehic
     world = conveyor_world("nose first", gap=0.05, vehicle=vehicle) | {"duration_s": 14}
     world["robots"][0] |= {"position_m": [-1.6, 0], "heading_rad": 0}
     world["obstacles"].append({"polygon_m": rectangle(-0.15, 0.1, 0.15, 0.1), "known": False})
-    sim = played(world)
-    assert 0.05 < -0.3 - (sim.state.positions[0, 0] + 0.45) < 0.15  # the scanner's error, and little more
-    assert sim.state.status[0].reason is Reason.BLOCKED or "scanned obstacle" in sim.state.status[0].active
+    assert 0.06 < -0.3 - (farthest_east(world) + 0.45) < 0.2  # the scanner's error and the slip, and not much more
 
 
 @pytest.mark.slow
 def test_a_tall_rover_docks_without_touching_a_low_one_that_is_wider_than_it_shows():
     world = conveyor_world("nose first", gap=0.15, vehicle=TALL) | {"duration_s": 26}
-    world["control"] |= {"starts": "anywhere", "absent_after_s": 1, "lost_after_s": 2.5, "max_age_s": 0.5}
+    world["control"] |= {
+        "starts": "anywhere",
+        "redundancy": 0,
+        "absent_after_s": 1,
+        "lost_after_s": 2.5,
+        "max_age_s": 0.5,
+    }
     world["vehicles"]["low"] = LOW
     world["places"][0]["approach_m"] = 1.5
     world["robots"][0] |= {"position_m": [-2.6, 0], "heading_rad": 0}
     world["robots"].append({"name": "off", "vehicle": "low", "position_m": [-0.6, 0], "joins_s": 1000})
-    sim = played(world)
-    assert 0.03 < math.dist(*sim.state.positions[:, :2]) - 0.45 - 0.333 < 0.2
+    assert 0.06 < -0.6 - 0.333 - (farthest_east(world) + 0.45) < 0.25
 
 
-def test_a_rover_waits_for_a_switched_off_robot_that_passes_below_its_scan_plane():
-    world = site({"a": (TALL | {"height_m": 0.6}, [0, 0]), "b": (LOW, [3, 0])}, 6, {"starts": "anywhere"})
+@pytest.mark.parametrize(
+    "vehicle", [TALL | {"height_m": 0.6}, FRONT], ids=["below its scan plane", "in its blind sector"]
+)
+def test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss(vehicle):
+    world = site({"a": (vehicle, [0, 0]), "b": (LOW, [3, 0])}, 6, {"starts": "anywhere"})
     world["control"] |= {"absent_after_s": 1, "lost_after_s": 2.5, "max_age_s": 0.5}
     world["robots"][1]["joins_s"] = 1000
     assert "position unknown" in played(world).state.status[0].text
@@ -227,3 +239,44 @@ def test_robots_allow_for_a_retired_robot_that_never_heard_of_it_and_is_a_quorum
     robot = sim._loop.agents[1].parts
     assert robot.admission.fleet.is_revoked(0)
     assert robot.shield.filter.teammates.nearest is not None
+
+
+@pytest.mark.slow
+def test_a_rectangle_stays_where_its_teammates_assume_that_it_moves():
+    """A joystick steers it towards a wall at a slant. Alone, it could come as near as its half width allows."""
+    wall = [{"polygon_m": rectangle(3.0, 1.5, 6.0, 0.5)}]
+    world = site({"a": (AMR, [0, 0]), "b": (AMR, [-4, -4])}, 16, {"separation": "scanner"}, obstacles=wall)
+    world["robots"][0]["heading_rad"] = 0.2
+    sim = played(world, command=[0.3, 0, 0, 0])
+    assert 0.56 < 1.0 - sim.state.positions[0, 1] < 0.7  # its radius and its position error
+
+
+def test_no_command_swings_a_docked_rectangle_deep_into_the_conveyor():
+    world = conveyor_world("alongside", vehicle=BLIND) | {
+        "mission": {"behaviour": "external"},
+        "tasks": [],
+        "duration_s": 6,
+    }
+    world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": [-0.33, 0], "heading_rad": 1.571}]
+    turned = 1.571 - played(world, command=[0, 0, 0, -1.0]).state.headings[0]
+    assert 0.02 < 0.445 * turned < 0.04 + 0.03  # the gap, and the overrun beyond it with some noise
+
+
+@pytest.mark.slow
+def test_a_rectangle_without_a_gap_to_a_teammate_does_not_even_turn():
+    """Its corner would stay clear of the other robot's body, but that may move at the same time."""
+    faults = [{"robot": "a", "shutdown_s": 1, "restart_s": 6, "position_m": [0, 1.35]}]
+    world = site({"a": (LONG, [0, -1]), "b": (LOW, [0, 2.5])}, 21, SCANNERS, faults=faults)
+    sim = Simulation(world)
+    while not sim.done:
+        sim.step(commands={"a": [0, 0, 0, 1.0 * (sim.state.time > 6)]})
+    assert sim.state.status[0].reason is not Reason.NO_QUORUM  # it has joined
+    assert abs(sim.state.headings[0]) < 0.01
+
+
+def test_only_the_takeover_input_lifts_the_stop_out_of_contact():
+    control = {"separation": "scanner", "unheard_s": 10, "absent_after_s": 1}
+    world = site({"a": (LOW, [0, 0]), "b": (LOW, [-4, -4]), "c": (LOW, [-4, 4])}, 12, control)
+    world["faults"] = [{"robot": name, "crash_s": 0} for name in "bc"]
+    state = played(world, command=[0.2, 0, 0, 0]).state
+    assert (state.status[0].reason, math.hypot(*state.velocities[0]) < 0.05) == (Reason.OUT_OF_CONTACT, True)

@@ -11,8 +11,8 @@ import shapely
 from swarm_consensus.motion.planning.free_space import walls_of
 from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
 from swarm_consensus.safety.body.shape import STEERING, BodyShape
+from swarm_consensus.safety.clearances import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.filter import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
 from swarm_consensus.utilities.arrays import Array
 

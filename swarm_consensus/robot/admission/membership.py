@@ -23,7 +23,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.census import bits_of
-from swarm_consensus.safety.filter import CLEARANCE, parking_clearance
+from swarm_consensus.safety.clearances import CLEARANCE, parking_clearance
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Place, Seat, Stage
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.overhang import shows

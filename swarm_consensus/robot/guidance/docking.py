@@ -127,8 +127,7 @@ def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) 
 
 def _sees_behind(config: AgentConfig) -> bool:
     """Return whether a rover may reverse over floor that it has not looked at. One without scanners trusts its map."""
-    scanners = config.vehicle.scanners
-    return not scanners or sum([each.field_of_view for each in scanners]) >= 0.99 * math.tau
+    return not config.vehicle.scanners or config.vehicle.sees_around
 
 
 def _course_error(

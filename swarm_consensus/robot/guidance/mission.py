@@ -27,7 +27,7 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import APPROACH
-from swarm_consensus.safety.filter import turning_clearance
+from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import PluginError

@@ -11,7 +11,7 @@ import shapely
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.navigation import PathPlanner
-from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
 
 _GAP: Final = 0.03  # m from what the polygon must not touch, for the rounding to centimetres

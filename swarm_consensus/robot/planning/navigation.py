@@ -29,7 +29,7 @@ from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.filter import parking_clearance
+from swarm_consensus.safety.clearances import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
 from swarm_consensus.safety.zones import zone_clearance
 from swarm_consensus.utilities.arrays import Array

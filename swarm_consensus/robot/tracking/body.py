@@ -21,7 +21,7 @@ from swarm_consensus.robot.tracking.following import (
 from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, carried_off, first_reference, responds_late
 from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
 from swarm_consensus.robot.tracking.scan_match import ScanMatch
-from swarm_consensus.safety.filter import turning_clearance
+from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.obstacles import Enclosure
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.shield import STILL, Shield

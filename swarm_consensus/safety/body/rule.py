@@ -37,6 +37,7 @@ _SHARES: Final = (1.0, 0.5, 0.25, 0.1)  # of a command, that are tried
 _FENCE: Final = Limit("fence")
 _OFF_FLOOR: Final = Limit("teammates")
 _LOOKOUT: Final = 1.0  # m beyond twice the clearance, up to which scans count
+_NO_FARTHER: Final = 0.001  # m
 _NOTHING: Final = np.zeros(0, dtype=complex)
 
 
@@ -82,6 +83,7 @@ class BodyRule:
         self._pose: tuple[complex, float] | None = None
         self._error = 0.0  # m, of the position beyond the world file's bound
         self._is_placed = True  # and nothing is known about the place yet
+        self._has_been_on_floor = False  # that of its teammates, since the placement
         self._intruders = _NOTHING  # the returns within the clearance
         self._passed = (0.0, 0.0)  # the last command that has passed in this tick
         self.requested = False
@@ -110,6 +112,7 @@ class BodyRule:
         """Note that the vehicle may be anywhere, and that earlier scans are void."""
         self.creeps = self.uses_passages
         self._is_placed = True
+        self._has_been_on_floor = False
 
     def note_jump(self) -> None:
         """Discard the scans, because the odometry that placed them has jumped."""
@@ -157,6 +160,7 @@ class BodyRule:
             self._begin(own, segment, self.shape.at(*pose))
         if floor is not None:
             floor.extend()
+        self._has_been_on_floor = self._has_been_on_floor or not self.off_floor
         if not is_wanted and self._has_room(own, segment, clearance):
             needed = max(clearance, self._clearance)
             self.creeps = not (floor is None or was_placed or floor.contains(segment, needed))
@@ -247,7 +251,10 @@ class BodyRule:
         return bool(is_near.any())
 
     def _leaves_floor(self, sweep: BodySweep) -> Limit | None:
-        """A rover that was put down off its teammates' floor may return to it while the radio keeps it apart."""
-        if self._team_floor is None or self._team_floor.contains(sweep.centres()) or self.off_floor:
+        """A rover that was put down off its teammates' floor may manoeuvre there while the radio keeps it apart."""
+        if self._team_floor is None or not self._has_been_on_floor or self._team_floor.contains(sweep.centres()):
+            return None
+        farthest = self._team_floor.distance(shapely.points(sweep.path.real, sweep.path.imag)).max()
+        if self.off_floor and farthest <= self.off_floor + _NO_FARTHER:  # noise has put it off, and it returns
             return None
         return _OFF_FLOOR

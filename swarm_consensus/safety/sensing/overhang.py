@@ -17,10 +17,14 @@ _NEGLIGIBLE: Final = 0.001  # m
 
 
 def shows(config: SafetyConfig, robot: int) -> bool:
-    """Return whether this robot's scanner shows another one. That takes two rovers of similar heights."""
+    """Return whether this robot's scanner shows another one. That takes two rovers of similar heights.
+
+    A rectangle must see all round, since the other may have parked within the circle in which it turns.
+    """
     vehicle, peer = config.vehicle, config.roster[robot]
     is_cut = section(peer.radius, peer.height - vehicle.height) >= VISIBLE * peer.radius
-    return bool(vehicle.scanners) and vehicle.dims == 2 and not peer.flies and is_cut
+    sees = bool(vehicle.scanners) and (vehicle.footprint is None or vehicle.sees_around)
+    return sees and vehicle.dims == 2 and not peer.flies and is_cut
 
 
 class Overhang:

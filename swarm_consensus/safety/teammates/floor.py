@@ -1,8 +1,8 @@
 """Where the centre of a moving teammate can be: clear of mapped walls, and of the walls that the scans show.
 
 A robot may come nearer to mapped walls only in passages and approach corridors, and its gate keeps it on that floor.
-It keeps `GAP` from everything else (A21). A run of returns without such a gap, which is too long for one robot,
-therefore contains none. Among people only mapped walls count, since a person can close the gap beside a robot.
+It stands unless it has `GAP` from everything else. A run of returns without such a gap, which is too long for one
+robot, therefore contains no moving one. Among people only mapped walls count, since a person can close that gap.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class TeammateFloor:
         return shapely.union_all(parts[shapely.intersects(parts, centre)])
 
     def by_shape(self, scans: Iterable[Scan], reach: float) -> dict[TeammateShape, shapely.Geometry]:
-        """Return the floor for views of a `reach`, m; none if this robot lacks its own gap, and must creep."""
+        """Return the floor for views of a `reach`, m; none if this robot lacks its own gap."""
         if not self._uses_scans:
             return self._mapped
         vehicle, walls = self._vehicle, []

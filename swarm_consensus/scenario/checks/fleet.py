@@ -9,7 +9,7 @@ import shapely
 
 from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.presets import CAUTIOUS
-from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Fault, Scenario, Vehicle

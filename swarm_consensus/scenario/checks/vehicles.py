@@ -12,7 +12,7 @@ from swarm_consensus.errors import nearest
 from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.filter import uses_passages, wall_clearance
+from swarm_consensus.safety.clearances import uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import SPENT

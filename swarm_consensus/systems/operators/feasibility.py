@@ -17,8 +17,8 @@ import shapely
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.config import Peer
-from swarm_consensus.safety.filter import CLEARANCE
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.operators.order_syntax import (
     Altitude,

@@ -18,7 +18,7 @@ from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
 from swarm_consensus.network.frame import Count, pack_ids
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
-from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.systems.operators import polygons as fences
 from swarm_consensus.systems.operators.roles import (
     FREE,

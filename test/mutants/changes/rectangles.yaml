@@ -1,19 +1,19 @@
-# Faults that each remove one rule on which the wall clearance of rectangular rovers rests.
+# Faults that each remove one rule on which the clearance of a rover's true body rests.
 the gate ignores the rectangle:
   file: safety/gate.py
-  old: 'share *= self._passage.share(share * forward, share * yaw_rate)'
+  old: 'share *= self._body.share(share * forward, share * yaw_rate)'
   new: 'pass'
   origin: docs/specification/guarantees.md
   guarantee: S16
 the gate forgets its commands:
   file: safety/gate.py
-  old: 'self._passage.momentum.note(share * linear[0], share * yaw_rate)'
+  old: 'self._body.momentum.note(share * linear[0], share * yaw_rate)'
   new: 'pass'
   origin: docs/specification/guarantees.md
   guarantee: S16
 the shield's gate has no rectangle:
   file: safety/shield.py
-  old: 'CommandGate(config, self.filter.passage,'
+  old: 'CommandGate(config, self.filter.body,'
   new: 'CommandGate(config, None,'
   origin: docs/specification/guarantees.md
   guarantee: S16
@@ -49,7 +49,7 @@ a sweep ignores reversing:
   guarantee: S16
 a rectangle ignores the heading error:
   file: safety/body/shape.py
-  old: 'HEADING_ERROR * self.radius + SLIP'
+  old: 'HEADING_ERROR * self.lever + SLIP'
   new: 'SLIP'
   origin: docs/specification/guarantees.md
   guarantee: S16
@@ -67,8 +67,8 @@ a rectangle ignores odometry noise:
   guarantee: S16
 a rectangle drives onto unseen floor:
   file: safety/body/rule.py
-  old: 'not floor.contains(hull, margin)'
-  new: 'False'
+  old: 'floor.contains(hull, margin, None if station is None else station.apron)'
+  new: 'True'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores new returns:
@@ -83,13 +83,13 @@ the seen floor ignores the scanner's error:
   new: 'else None), 0.0)'
   origin: docs/specification/guarantees.md
   guarantee: S16
-passage mode ends without room:
+creep mode ends without room:
   file: safety/body/rule.py
-  old: ' and self._has_room(segment, clearance):'
+  old: ' and self._has_room(own, segment, clearance):'
   new: ':'
   origin: docs/specification/guarantees.md
   guarantee: S16
-passage mode ends beside unseen floor:
+creep mode ends beside unseen floor:
   file: safety/body/rule.py
   old: 'floor.contains(segment, needed)'
   new: 'True'
@@ -102,9 +102,9 @@ a rectangle presumes its circle free in a door:
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle believes a pose that has jumped:
-  file: robot/tracking/tracking.py
-  old: 'if pose is not None and body.off is None:'
-  new: 'if pose is not None:'
+  file: safety/body/rule.py
+  old: 'self._pose is None or is_off or not'
+  new: 'self._pose is None or not'
   origin: docs/specification/guarantees.md
   guarantee: S16
 the tick sends a command that the gate has not recorded:
@@ -113,3 +113,105 @@ the tick sends a command that the gate has not recorded:
   new: 'gate.share('
   origin: docs/specification/guarantees.md
   guarantee: S16
+the gate checks no turn beside what has come near:
+  file: safety/filter.py
+  old: 'body.find_intruders(off or own)'
+  new: 'pass'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rectangle that keeps its circle ignores what has come near:
+  file: safety/body/rule.py
+  old: 'SCAN if self._meets(sweep, pose[0], self._intruders, spare) else None'
+  new: 'None'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a corridor keeps no margin from scans:
+  file: safety/body/rule.py
+  old: "        if floor is None:\n            return None\n        margin"
+  new: "        if floor is None or station is not None:\n            return None\n        margin"
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a corridor halves the clearance:
+  file: safety/body/rule.py
+  old: "        if self.creeps:\n            found"
+  new: "        if self.station is not None:\n            spare -= 0.5 * (sweep.beyond + self.shape.margin + self.shape.sway)\n        if self.creeps:\n            found"
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+every mapped wall counts as the station:
+  file: safety/body/rule.py
+  old: 'walls - self.station.sources'
+  new: 'set()'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a body may go any way into a station:
+  file: safety/body/rule.py
+  old: 'return self._label(station.sources)'
+  new: 'return None'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a teammate is only as wide as it shows:
+  file: safety/sensing/overhang.py
+  old: 'if distance < _NEGLIGIBLE:'
+  new: 'if True:'
+  origin: docs/specification/guarantees.md
+  guarantee: S13
+a scanner shows a robot of any height:
+  file: safety/sensing/overhang.py
+  old: ' and is_cut'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S13
+a rectangle with a blind sector relies on its scans:
+  file: safety/sensing/overhang.py
+  old: 'vehicle.footprint is None or vehicle.sees_around'
+  new: 'True'
+  origin: docs/specification/guarantees.md
+  guarantee: S13
+a speed limit ignores the corners:
+  file: safety/gate.py
+  old: "        if self._has_corners:\n            excess"
+  new: "        if False:\n            excess"
+  origin: docs/specification/guarantees.md
+  guarantee: S17
+corners keep their speed among people:
+  file: safety/filter.py
+  old: 'people.corner_limit(forward, yaw_rate)'
+  new: 'math.inf'
+  origin: docs/specification/guarantees.md
+  guarantee: S12
+zones ignore reported position errors:
+  file: safety/zones.py
+  old: 'self._stated + error'
+  new: 'self._stated'
+  origin: docs/specification/guarantees.md
+  guarantee: S17
+a rectangle turns although it has no gap:
+  file: safety/gate.py
+  old: 'teammates.limit == 0.0:'
+  new: 'False:'
+  origin: docs/specification/guarantees.md
+  guarantee: S19
+a rectangle leaves the floor of its teammates:
+  file: safety/body/rule.py
+  old: 'return _OFF_FLOOR'
+  new: 'return None'
+  origin: docs/specification/guarantees.md
+  guarantee: S19
+teammates expect no rectangle in a passage:
+  file: safety/teammates/floor.py
+  old: 'shape.inner == shape.radius)'
+  new: 'True)'
+  origin: docs/specification/guarantees.md
+  guarantee: S19
+a robot that was retired by force stays away:
+  file: safety/liveness.py
+  old: ' and not (seat.forced or seat.pending)'
+  new: ''
+  origin: docs/specification/guarantees.md
+  guarantee: S19
+any program counts as a joystick:
+  file: robot/tracking/tracking.py
+  old: 'given.tick + self._config.takeover'
+  new: 'given.tick + 5'
+  origin: docs/specification/guarantees.md
+  guarantee: S19

@@ -55,7 +55,7 @@ links constrain nothing:
   guarantee: S1
 walls constrain nothing:
   file: safety/filter.py
-  old: self._space.keep_clear(into, own, clearance, self.horizon, self._gain)
+  old: self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S2
@@ -383,7 +383,7 @@ a drone limits its travel by the distance in space:
   guarantee: S2
 parking areas stay open for a robot with a state:
   file: robot/admission/membership.py
-  old: '{*parked, *[robot for robot in silent if not is_scanned(config, robot)]}'
+  old: '{*parked, *[robot for robot in silent if not shows(config, robot)]}'
   new: parked
   origin: docs/specification/guarantees.md
   guarantee: S13

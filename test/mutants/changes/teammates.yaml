@@ -1,7 +1,7 @@
 # Faults that each remove one rule on which the separation by scanners rests.
 teammates count as stationary obstacles:
   file: safety/gate.py
-  old: 'share = self._teammates.limit / speed'
+  old: 'share = teammates.limit / speed'
   new: 'pass'
   origin: docs/specification/dead-spots.md
   guarantee: S19
@@ -43,7 +43,7 @@ a scan of any age allows a command:
   guarantee: S19
 a robot off the floor moves:
   file: safety/teammates/rule.py
-  old: 'elif is_on_floor:'
+  old: 'elif not off_floor:'
   new: 'else:'
   origin: docs/specification/dead-spots.md
   guarantee: S19
@@ -97,8 +97,8 @@ a robot moves unheard for ever:
   guarantee: S19
 the shield's gate has no teammates:
   file: safety/shield.py
-  old: 'self.filter.passage, self.filter.teammates)'
-  new: 'self.filter.passage)'
+  old: 'self.filter.body, self.filter.teammates)'
+  new: 'self.filter.body)'
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot without a quorum ignores one that had shut down:

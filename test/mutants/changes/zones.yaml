@@ -1,8 +1,8 @@
 # Faults that each remove one rule on which the guarantees for zones rest.
 the gate ignores speed limits:
   file: safety/shield.py
-  old: min(self.filter.close_speed, self.command_limit)
-  new: self.filter.close_speed
+  old: min(self.filter.body_speed, self.command_limit)
+  new: self.filter.body_speed
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit allows for no braking:

@@ -19,7 +19,7 @@ from swarm_consensus.robot.messages import ExternalInput, Odometry, Status, Velo
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.scenario import External, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine

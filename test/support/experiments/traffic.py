@@ -17,7 +17,7 @@ from experiments.standstill import Watch
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.safety.filter import CLEARANCE
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.scenario import Expect, Mission, Obstacle, Radio, Robot, Scenario, systems
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place

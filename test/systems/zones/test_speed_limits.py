@@ -9,8 +9,9 @@ from hypothesis import strategies as st
 from two_halls import arrive, box, halls, judged, report, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import SpeedEnvelope, ZoneRule
+from swarm_consensus.safety.zones import SpeedEnvelope, Zone, ZoneRule
 
 SLOW = {"name": "slow", "polygon_m": box(0, -5, 2, 5), "speed_m_s": 0.25}
 HEAVY = {"kind": "rover", "like": "jackal", "speed_m_s": 2.0, "lag_s": 0.4, "braking_m_s2": 0.8, "tracking_m": 0.4}
@@ -54,6 +55,15 @@ def test_the_gate_limits_a_command_from_any_controller() -> None:
     sim = Simulation(halls([[1, 0]], [[6, 0]], zones=[SLOW]))
     until(sim, 3.0)
     assert 0.2 < sim._loop.agents[0].parts.shield.gate.share((1.0, 0.0, 0.0), 0.0, 29) < 0.25
+
+
+def test_a_reported_position_error_widens_every_zone() -> None:
+    vehicle, corners = VehicleModel("rover", 0.3, 1.0, 0.1, 0.0, 1.0, 0.1), tuple(map(tuple, box(0, -5, 2, 5)))
+    rule, own = ZoneRule((Zone("slow", corners, speed=0.25),), vehicle, 1.0, 0.1, 3.0), RobotPlace(-2.0, 0.0, 0.0)
+    rule.observe(own, None, 0.0)
+    assert (rule.command_limit, rule.touched) == (math.inf, set())
+    rule.observe(own, None, 1.7)  # the body may reach 0.1 m into the zone
+    assert (rule.command_limit <= 0.25, rule.touched) == (True, {0})
 
 
 def test_a_drone_keeps_a_limit() -> None:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
-from swarm_consensus.safety.filter import wall_clearance
+from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario

@@ -24,7 +24,7 @@ VEHICLES = {
     "amr": _SCANNING | {"footprint_m": [0.89, 0.58], "speed_m_s": 1.2},
     "long": _SCANNING | {"footprint_m": [1.2, 0.6], "speed_m_s": 1.0},
     "lidars": _SCANNING | {"footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "scanner": LIDARS},
-    "low": _SCANNING | {"like": "jackal", "speed_m_s": 1.0},
+    "low": _SCANNING | {"like": "jackal", "speed_m_s": 0.85},
     "tall": _SCANNING | {"radius_m": 0.45, "speed_m_s": 1.0, "height_m": 0.38},
 }
 _FLEETS = (("amr",), ("long",), ("lidars",), ("amr", "low"), ("long", "low"), ("tall", "low"), ("amr", "tall"))

@@ -8,6 +8,7 @@ import math
 import numpy as np
 import pytest
 import yaml
+from experiments.conveyors import conveyor_world
 from experiments.docking import STATION, VEHICLES, arrival_of, dock, station_world
 
 from swarm_consensus import InputError, Simulation
@@ -208,3 +209,29 @@ def test_a_dock_file_of_nav2_becomes_places(tmp_path, capsys):
     (tmp_path / "docks.yaml").write_text(f"docks:\n  {STATION['name']}: {{pose: [0, 0]}}\n")
     assert main(["import", str(tmp_path / "docks.yaml")]) == 2
     assert "docks.conveyor.pose is [0, 0], must be [x, y, yaw]" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("direction", ["lift: {dock_direction: backward}", "dock_backwards: true"])
+def test_a_dock_that_nav2_enters_backwards_becomes_such_a_place(tmp_path, capsys, direction):
+    (tmp_path / "nav2.yaml").write_text(
+        "docking_server:\n  ros__parameters:\n    dock_plugins: [lift]\n    docks: [conveyor]\n"
+        f"    conveyor: {{frame: map, pose: [0, 0, 1.5708]}}\n    {direction}\n"
+    )
+    assert main(["import", str(tmp_path / "nav2.yaml")]) == 0
+    arrival, _, has_left = dock(station_world("jackal", 2) | yaml.safe_load(capsys.readouterr().out), "kinematic")
+    assert (arrival.distance < 0.05, arrival.angle > 177.0, has_left) == (True, True, True)
+
+
+def test_every_objection_to_a_place_is_listed_with_its_distance():
+    world = conveyor_world("nose first", gap=-0.03)
+    world["places"][0] |= {"approach_m": 0.3, "within_m": 0.01}
+    world["obstacles"].append({"polygon_m": [[-1.1, 0.33], [-1.05, 0.33], [-1.05, 0.43], [-1.1, 0.43]]})
+    with pytest.raises(InputError) as refusal:
+        resolve(Options(world | {"tasks": []}))
+    expected = (
+        "within_m is 0.01, must be at least",
+        "too near a wall: it needs 0.79 m to turn; set it to 1.4",
+        "body 0.03 m into obstacles[0]",
+        "0.04 m between the rover's body and obstacles[5], which is not the station, must leave 0.1",
+    )
+    assert [part for part in expected if part not in str(refusal.value)] == []
