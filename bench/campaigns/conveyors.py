@@ -2,7 +2,7 @@
 
 ``python bench/campaigns/conveyors.py [APPROACHES]``. The rover measures 0.89 by 0.58 m, has two lidars of 270 degrees,
 and states a position error of 3 cm. Its odometry has the default noise; in the last row it also drifts by up to that
-bound. The approaches begin at random poses, in PyBullet. The figures are the ground truth at the request for the action.
+bound. The approaches begin at random poses, in PyBullet. The figures are the ground truth at the action.
 """
 
 from __future__ import annotations
