@@ -45,8 +45,9 @@ def rovers(places: dict[str, tuple[float, float]], **parts: Any) -> dict[str, An
 class Chain:
     """Shows the monitor made-up ticks of four rovers. Every running robot lists the same territories."""
 
-    def __init__(self) -> None:
-        scenario = parse_values(rovers(START, radio={"range_m": 3}, control={"rate_hz": RATE, "apart_s": 20}))
+    def __init__(self, **parts: Any) -> None:
+        control = {"rate_hz": RATE, "apart_s": 20}
+        scenario = parse_values(rovers(START, radio={"range_m": 3}, control=control, **parts))
         self._monitor = Monitor(scenario, place(scenario, np.random.default_rng(0)), substeps=1)
         self._places, self._tick = dict(START), 0
         self._statuses: tuple[Status, ...] = ()
@@ -155,6 +156,13 @@ def test_a_failed_robot_keeps_its_territory_until_the_others_drop_it() -> None:
     chain = Chain().grant(1, due=15).wait(1, "b", b=NORTH)
     chain.held.clear()
     assert "territories" not in failures(chain.wait(1, "b").wait(1, "b", a=(2, 0)).verdict)
+
+
+@pytest.mark.parametrize(("holder", "expected"), [(1, ["A13"]), (2, [])])
+def test_a_new_computer_breaks_a13_only_if_its_robot_holds_a_territory(holder: int, expected: list[str]) -> None:
+    chain = Chain(faults=[{"robot": "b", "crash_s": 1.4, "restart_s": 2.4, "new_computer": True}])
+    breaches = chain.grant(holder, due=15).wait(1, "b").wait(1).verdict.breaches
+    assert [each.assumption for each in breaches if each.assumption == "A13"] == expected
 
 
 def visit(goals: dict[str, Sequence[float]], duration: float) -> dict[str, Any]:

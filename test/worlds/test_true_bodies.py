@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import math
 
+import numpy as np
 import pytest
 from campaign.draft import rectangle
 from experiments.conveyors import CARRIER, WAYS, conveyor_world, handed_over, with_unheard_teammate
 from experiments.rectangles import AMR, BLIND, FRONT, NarrowSite, driven
 
 from swarm_consensus import Simulation
+from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.placement import place
 
 LONG = AMR | {"footprint_m": [1.2, 0.6], "speed_m_s": 1.0}
 LOW = {"kind": "rover", "like": "jackal", "speed_m_s": 0.85, "localisation_m": [0.03, 0], "scanner": {"range_m": 6}}
@@ -61,13 +65,16 @@ def test_a_rectangle_drives_clear_of_a_pallet_beside_it_before_it_turns():
     assert not sim.verdict().breaches
 
 
-@pytest.mark.parametrize("near_zone", [0.05, 0.45], ids=["uses passages", "keeps its circle"])
+@pytest.mark.parametrize("near_zone", [0.05, 0.48], ids=["uses passages", "keeps its circle"])
 def test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it(near_zone):
     vehicle = AMR | {"scanner": {"min_range_m": near_zone}}
-    sim = Simulation(site({"a": (vehicle, [0, 0])}, 6, obstacles=pallet(0.2)))
+    sim = Simulation(site({"a": (vehicle, [0, 0])}, 9, obstacles=pallet(0.2)))
+    (config,) = agent_configs(sim.scenario, place(sim.scenario, np.random.default_rng(0)))
+    assert uses_passages(config) == (near_zone < 0.1)
     while not sim.done:
         sim.step(commands={"a": [0, 0, 0, 2.0 * (sim.state.time > 2.0)]})
     assert all(sim.verdict().expectations)
+    assert sim.state.status[0].text == "blocked by scanned obstacle"
 
 
 def test_a_disc_drives_away_from_something_that_is_put_down_within_its_margin():

@@ -23,6 +23,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.safety.body.floor import SeenFloor
 from swarm_consensus.safety.body.momentum import Momentum
+from swarm_consensus.safety.body.obstruction import ObstructionWatch
 from swarm_consensus.safety.body.shape import NOISE, BodyShape, BodySweep
 from swarm_consensus.safety.body.station import StationSurface
 from swarm_consensus.safety.config import SafetyConfig
@@ -74,6 +75,7 @@ class BodyRule:
         self.speed = vehicle.creep_speed if uses_passages else math.inf  # m/s, the limit in creep mode
         self.floor = SeenFloor(vehicle.scanners, 2.0 * clearance + _LOOKOUT) if vehicle.scanners else None
         self.momentum = Momentum(vehicle, config.period)
+        self.watch = ObstructionWatch(config.period)
         self._clearance = clearance
         self._team_floor = team_floor
         self._map = decomposed(config.obstacles, config.fence)
@@ -124,6 +126,7 @@ class BodyRule:
         """Take this tick's position and heading, its usable scans, and the position error beyond the bound, m."""
         self._pose = pose
         self._error = error
+        self.watch.observe(pose)
         self._passed = (0.0, 0.0)
         self._intruders = _NOTHING
         if self.floor is not None and scans:
@@ -200,18 +203,22 @@ class BodyRule:
         is_still = speed == 0.0 and self.shape.is_round
         if is_still or not self.is_checking or (not spare and (speed, yaw_rate) == self._passed):
             return None
+        found = self._in_sweep(speed, yaw_rate, spare)
+        if found is None:
+            self._passed = (speed, yaw_rate)
+        else:
+            self.watch.note(found, speed, yaw_rate)
+        return found
+
+    def _in_sweep(self, speed: float, yaw_rate: float, spare: float) -> Limit | None:
         pose = self._pose
         if pose is None or self._is_placed:
             return UNSEEN
         sweep = self.shape.swept(*pose, self.momentum.travel(speed, yaw_rate))
         if self.creeps:
             found = self._on_map(sweep, spare) or self._at_station(sweep, pose, speed, yaw_rate)
-            found = found or self._in_scans(sweep, pose[0], spare) or self._leaves_floor(sweep)
-        else:
-            found = SCAN if self._meets(sweep, pose[0], self._intruders, spare) else None
-        if found is None:
-            self._passed = (speed, yaw_rate)
-        return found
+            return found or self._in_scans(sweep, pose[0], spare) or self._leaves_floor(sweep)
+        return SCAN if self._meets(sweep, pose[0], self._intruders, spare) else None
 
     def _on_map(self, sweep: BodySweep, spare: float) -> Limit | None:
         margin = sweep.beyond + self.shape.margin + NOISE + self._error + spare
