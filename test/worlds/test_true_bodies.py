@@ -154,11 +154,19 @@ def test_a_rectangle_docks_at_contact_while_a_teammate_is_unheard(way):
 
 
 @pytest.mark.slow
-def test_a_rectangle_that_restarts_at_the_conveyor_backs_out():
-    world = conveyor_world("nose first", vehicle=AMR)
-    world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": [-0.455, 0], "heading_rad": 0}]
+@pytest.mark.parametrize(
+    ("way", "vehicle"), [("nose first", AMR), ("alongside", CARRIER)], ids=["one lidar", "within a lidar's near zone"]
+)
+def test_a_rectangle_that_restarts_at_the_conveyor_backs_out(way, vehicle):
+    world = conveyor_world(way, gap=0.0, vehicle=vehicle)
+    (station,) = world["places"]
+    pose = {"position_m": station["at_m"], "heading_rad": station["heading_rad"]}
+    world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1} | pose]
     world["tasks"][0]["stops"].pop(0)
-    sim = played(world, until=lambda state: state.time > 2 and state.positions[0, 0] < -1.5)
+    sim = played(
+        world | {"duration_s": 20, "control": {"rate_hz": 10, "starts": "anywhere"}},
+        until=lambda state: state.time > 2 and math.dist(state.positions[0, :2], station["at_m"]) > 1.0,
+    )
     assert not sim.done
     assert all(sim.verdict().expectations)
 
