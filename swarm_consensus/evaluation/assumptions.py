@@ -5,6 +5,7 @@ A3, A15 and A19 hold by the construction of the simulator.
 
 from __future__ import annotations
 
+import cmath
 import math
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -19,7 +20,7 @@ from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.body.shape import BodyShape
+from swarm_consensus.safety.body.shape import BodyShape, outline_at
 from swarm_consensus.safety.body.station import free_margin
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.scenario import Scenario
@@ -219,13 +220,21 @@ class AssumptionJudge(Judge):
 
     def _check_room(self, record: TickRecord, robot: int) -> None:
         """A11: a world file can put a robot down inside another, which a person cannot."""
-        places, present = record.truth.position, set(range(len(self._robots))) - record.off_site
+        present = set(range(len(self._robots))) - record.off_site
         for other in sorted(present - {robot}) if robot in present else ():
-            distance = math.dist(places[robot], places[other])
-            least = self._robots[robot].model.radius + self._robots[other].model.radius
-            if distance < least:
+            (own, radius), (theirs, their_radius) = self._core(record, robot), self._core(record, other)
+            flies = 3 in (self._robots[robot].model.dims, self._robots[other].model.dims)
+            rise = record.truth.position[robot, 2] - record.truth.position[other, 2] if flies else 0.0
+            if (gap := math.hypot(own.distance(theirs), rise)) <= radius + their_radius:
                 what = f"distance to {self._robots[other].name} when it is put down in m"
-                self._note(record.time, "A11", robot, what, distance, least)
+                self._note(record.time, "A11", robot, what, gap, radius + their_radius)
+
+    def _core(self, record: TickRecord, robot: int) -> tuple[shapely.Geometry, float]:
+        """Return a shape on the ground, and the distance by which the robot's body reaches beyond it, m."""
+        model, (x, y, _) = self._robots[robot].model, record.truth.position[robot].tolist()
+        if model.footprint is None:
+            return shapely.Point(x, y), model.radius
+        return outline_at(model.footprint, complex(x, y), heading_of(record.truth.orientation[robot])), 0.0
 
     def _may_be_parked(self, record: TickRecord, robot: int) -> bool:
         """Return whether the running robots have had time to close the parking areas, and none is too near."""
@@ -248,9 +257,12 @@ class AssumptionJudge(Judge):
             if not model.scanners or z - model.radius >= obstacle.height_m:
                 continue
             distance, least = polygon.distance(shapely.Point(x, y)), start_gap(model)
-            if record.tick and model.dims == 2:  # its gate checks the body, from the next scan on
+            heading = heading_of(record.truth.orientation[robot])
+            nearest = complex(*shapely.shortest_line(polygon, shapely.Point(x, y)).coords[0]) - complex(x, y)
+            is_seen = any(each.faces(nearest * cmath.rect(1.0, -heading)) for each in model.scanners)
+            if record.tick and model.dims == 2 and is_seen:  # its gate checks the body, from the next scan on
                 shape, speed = BodyShape(model), fastest_speed(model, record.truth, robot)
-                distance = polygon.distance(shape.at(complex(x, y), heading_of(record.truth.orientation[robot])))
+                distance = polygon.distance(shape.at(complex(x, y), heading))
                 unaware = max(each.timeout for each in model.scanners) + model.silence
                 least = free_margin(model, shape) + speed * unaware + model.stopping(speed)
             if distance < least:

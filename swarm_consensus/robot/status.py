@@ -83,12 +83,6 @@ def _report_errand(status: Status, robot: Parts, decision: TickDecision) -> None
 def _report_progress(status: Status, robot: Parts) -> None:
     """Say whether a robot that is free to move has arrived, waits or is blocked."""
     reason, detail = robot.guidance.progress.report()
-    body = robot.shield.filter.body
-    if body is not None and reason in (Reason.NONE, Reason.BLOCKED) and not detail:
-        limit = body.watch.obstruction
-        if limit is not None:
-            reason = Reason.BLOCKED
-            detail = limit.text(robot.names)
     if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
         status.reason = reason
         status.detail = detail

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import cmath
 import math
 from dataclasses import dataclass, replace
+from functools import cache
+from itertools import groupby
 
 FOLLOW_GAIN = 2.5  # 1/s, gain of the tracking controller
 LEASH = 0.6  # share of the tracking bound by which the setpoint may lead; the rest covers noise and overshoot
@@ -12,6 +15,7 @@ LIFT = 0.5  # m, least height of a take-off: autopilots do not detect a lower on
 CREEP = 0.25  # creeping speed as a share of the top speed
 LEAST_CREEP = 0.05  # m, least default bound at creeping speed: odometry noise does not shrink with speed
 RESERVE = 1.3  # factor by which a command may exceed the speed limit, so that a vehicle can catch up
+_POST = 0.1  # m, width of a blind sector in which no robot can hide
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +40,21 @@ class ScannerModel:
     last_beam_first: bool = False  # beams are listed in reverse order of measurement
     cloud_heights: tuple[float, float] | None = None  # m, body frame: the topic is a PointCloud2, cut to this band
     like: str = ""  # the preset whose driver publishes them
+
+    def faces(self, point: complex) -> bool:
+        """Return whether a point, forward + i left of the body's centre in m, lies in the unmasked field of view."""
+        angle = math.remainder(cmath.phase(point - complex(*self.position)) - self.heading, math.tau)
+        is_masked = any((angle - first) % math.tau <= (last - first) % math.tau for first, last in self.mask)
+        return abs(angle) <= 0.5 * self.field_of_view and not is_masked
+
+
+@cache
+def _widest_blind_arc(scanners: tuple[ScannerModel, ...], radius: float) -> float:
+    """Return the length of the longest arc that no scanner faces, of a circle about the body's centre; m."""
+    step = math.tau / 720
+    is_seen = [any(each.faces(cmath.rect(radius, index * step)) for each in scanners) for index in range(720)]
+    runs = [len(list(run)) for seen, run in groupby(2 * is_seen) if not seen]  # twice, for an arc across the nose
+    return min(max(runs, default=0), len(is_seen)) * step * radius
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,8 +112,8 @@ class VehicleModel:
 
     @property
     def sees_around(self) -> bool:
-        """Whether its scanners cover a full turn together."""
-        return sum([each.field_of_view for each in self.scanners]) >= 0.99 * math.tau
+        """Whether its scanners show anything that stands on its bounding circle and is wider than a post."""
+        return _widest_blind_arc(self.scanners, self.radius) <= _POST
 
     def fastest_point(self, forward: float, yaw_rate: float, left: float = 0.0) -> float:
         """Return the speed of the body's fastest point, m/s, for a velocity in its own frame, m/s and rad/s.

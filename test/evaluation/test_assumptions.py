@@ -42,6 +42,8 @@ SCANNING = {
     "vehicles": {"seeing": {"kind": "rover", "like": "jackal", "scanner": {}}},
     "robots": [A | {"vehicle": "seeing"}],
 }
+REAR_LIDAR = {"field_of_view_rad": 3.1, "heading_rad": 3.1}
+REAR_ONLY = SCANNING | {"vehicles": {"seeing": {"kind": "rover", "like": "jackal", "scanner": REAR_LIDAR}}}
 
 
 class Scene:
@@ -181,6 +183,7 @@ RUNNER = {"people": {}, "pedestrians": [{"path_m": [[5, 5], [5, -5]], "speed_m_s
         (SCANNING | box(3, 0.5, height_m=0.1, from_s=1), [("A7", 1.0, 0.1, 0.125)]),
         (SCANNING | box(0.4, 0.5, from_s=1), [("A9", 1.0, 0.07, 0.09)]),  # from the body, which the gate checks
         (SCANNING | box(0.46, 0.5, from_s=1), []),
+        (REAR_ONLY | box(0.46, 0.5, from_s=1), [("A9", 1.0, 0.46, 0.5)]),  # unseen, so as at the start
         (SCANNING | RUNNER, [("A10", 1.0, 3.0, 1.6)]),
         (moved(placed_s=1), [("A11", 1.0, 4.0, 1.44)]),
         (moved(placed_s=1) | PARKING, [("A11", 1.0, 4.0, 1.44)]),  # before the others can have closed the area

@@ -7,13 +7,14 @@ import math
 import numpy as np
 import pytest
 from campaign.draft import rectangle
-from experiments.conveyors import CARRIER, WAYS, conveyor_world, handed_over, with_unheard_teammate
-from experiments.rectangles import AMR, BLIND, FRONT, NarrowSite, driven
+from experiments.conveyors import CARRIER, LIDARS, WAYS, conveyor_world, handed_over, with_unheard_teammate
+from experiments.rectangles import AMR, BLIND, END_LIDARS, FRONT, NarrowSite, driven
 
 from swarm_consensus import Simulation
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import place
 
 LONG = AMR | {"footprint_m": [1.2, 0.6], "speed_m_s": 1.0}
@@ -68,7 +69,8 @@ def test_a_rectangle_drives_clear_of_a_pallet_beside_it_before_it_turns():
 @pytest.mark.parametrize("near_zone", [0.05, 0.48], ids=["uses passages", "keeps its circle"])
 def test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it(near_zone):
     vehicle = AMR | {"scanner": {"min_range_m": near_zone}}
-    sim = Simulation(site({"a": (vehicle, [0, 0])}, 9, obstacles=pallet(0.2)))
+    # a robot says that it is blocked after 4 s, two lags and the time for half a turn: 7.5 s after the first command
+    sim = Simulation(site({"a": (vehicle, [0, 0])}, 10, obstacles=pallet(0.2)))
     (config,) = agent_configs(sim.scenario, place(sim.scenario, np.random.default_rng(0)))
     assert uses_passages(config) == (near_zone < 0.1)
     while not sim.done:
@@ -91,6 +93,7 @@ def test_a_rectangle_that_is_switched_on_beside_a_parked_one_leaves_without_turn
     sim = played(world, {22.0: {"a": (0, -3)}}, until=lambda state: state.time > 22 and state.positions[2, 1] < 0.5)
     assert not sim.done
     assert all(sim.verdict().expectations)
+    assert not sim.verdict().breaches
 
 
 @pytest.mark.slow
@@ -223,7 +226,25 @@ def test_a_tall_rover_docks_without_touching_a_low_one_that_is_wider_than_it_sho
 
 
 @pytest.mark.parametrize(
-    "vehicle", [TALL | {"height_m": 0.6}, FRONT], ids=["below its scan plane", "in its blind sector"]
+    ("scanner", "expected"),
+    [
+        ({}, True),
+        (LIDARS, True),
+        ({"mask_rad": [[-0.05, 0.05], [2.0, 2.1]]}, True),  # posts: 0.1 rad at 0.53 m
+        ({"mask_rad": [[-0.15, 0.15]]}, False),  # 0.16 m, half of it on each side of the nose
+        ([LIDARS[0], LIDARS[0]], False),
+        (END_LIDARS, False),
+    ],
+)
+def test_scanners_see_all_round_only_if_they_leave_no_sector_in_which_a_robot_can_hide(scanner, expected):
+    scenario = Simulation(site({"a": (AMR | {"scanner": scanner}, [0, 0])}, 1)).scenario
+    assert model_of(scenario, "a").sees_around == expected
+
+
+@pytest.mark.parametrize(
+    "vehicle",
+    [TALL | {"height_m": 0.6}, FRONT, AMR | {"scanner": END_LIDARS}],
+    ids=["below its scan plane", "in its blind sector", "between its two lidars"],
 )
 def test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss(vehicle):
     world = site({"a": (vehicle, [0, 0]), "b": (LOW, [3, 0])}, 6, {"starts": "anywhere"})

@@ -182,18 +182,15 @@ class MotionGuidance:
             is_crowded = any(each.robot is not None for each in now.active)
             command = pilot.command(complex(decision.desired[0], decision.desired[1]), pose, is_crowded)
         if command is not None and self._passes(command, now, pose):
-            if (slows := self._body_limit(command)) is not None:
+            if (slows := self._body_limit()) is not None:
                 decision.active = (slows, *decision.active)
             decision.pushing = preferred.pushing and bool(decision.active)
             return MotionRequest(decision.velocity)
         return self._steer(preferred, now)
 
-    def _body_limit(self, command: VelocityCommand) -> Limit | None:
-        """Return what the pilot has slowed a command down for, or else what the gate will."""
-        body = self._shield.filter.body
-        if self._pilot is not None or body is None:
-            return None if self._pilot is None else self._pilot.blocker
-        return body.blocker(float(command.linear[0]), command.yaw_rate)
+    def _body_limit(self) -> Limit | None:
+        """Return what the pilot has slowed a rover's command down for, or else the gate its last one."""
+        return (None if self._pilot is None else self._pilot.blocker) or self._tracking.blocker
 
     def _mind_corridor(self, now: TickContext, pose: VehiclePose, preferred: PreferredVelocity) -> PreferredVelocity:
         """Pass on a request for an approach corridor. A rover that wants to go anywhere else first leaves its own."""
@@ -317,7 +314,7 @@ class MotionGuidance:
         self._shield.announce_stop(self.deadlock.stays_until)
         if preferred is None:
             return decision
-        self.progress.update(preferred, step.start, decision.active, self._intents.winner)
+        self.progress.update(preferred, step.start, decision.active, self._intents.winner, self._body_limit())
         if preferred.arrived:
             tracking.stall.blocked = False
         override, pose = self.arbiter.override, tracking.pose

@@ -32,19 +32,31 @@ class ProgressMonitor:
         self._watch = ProgressWatch(self._step)
         self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since the last progress
         self._limit: Limit | None = None  # the constraint that was last active since then
+        self._obstruction: Limit | None = None
         self._arrived = False
         self._unreachable = ""
         self._waits_for: int | None = None
         self._awaited: int | None = None  # the robot behind which this one stands in a queue
 
-    def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...], winner: Intent) -> None:
-        """Update with this tick's preferred velocity, setpoint, active constraints and winning intent."""
+    def update(
+        self,
+        preferred: PreferredVelocity,
+        here: Vector,
+        active: tuple[Limit, ...],
+        winner: Intent,
+        obstruction: Limit | None = None,
+    ) -> None:
+        """Update with this tick's preferred velocity, setpoint, active constraints and winning intent.
+
+        An `obstruction` keeps a rover's body from a commanded motion. A refused turn leaves no trace in the rest.
+        """
+        self._obstruction = obstruction
         self._arrived = bool(preferred.arrived) if winner.has_arrived is None else winner.has_arrived
         self._waits_for = preferred.waits_for
         self._awaited = winner.queues_behind if self._arrived else None
         self._unreachable = preferred.unreachable
         u, v, w = spatial(preferred.velocity)
-        if self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle):
+        if self._arrived or (self._waits_for is None and obstruction is None and norm(u, v, w) < self._idle):
             self._watch.restart()
         if self._watch.move(here):
             self._wanted = (0.0, 0.0, 0.0)
@@ -77,9 +89,10 @@ class ProgressMonitor:
             return Reason.WAITING, self._config.roster[self._awaited].name
         if self._arrived:
             return Reason.UNREACHABLE if self._unreachable else Reason.ARRIVED, self._unreachable
-        x, y, z = self._wanted
-        if self._watch.idle >= self._patience and norm(x, y, z) > 2.0 * self._step:
-            return Reason.BLOCKED, "" if self._limit is None else blocker((self._limit,), self._config.names)
+        (x, y, z), limit = self._wanted, self._limit or self._obstruction
+        is_trying = self._obstruction is not None or norm(x, y, z) > 2.0 * self._step
+        if is_trying and self._watch.idle >= self._patience:
+            return Reason.BLOCKED, "" if limit is None else blocker((limit,), self._config.names)
         return Reason.NONE, ""
 
 

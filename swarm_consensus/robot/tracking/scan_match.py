@@ -49,16 +49,10 @@ class ScanMatch:
             start = origin + 1j * side * error * ahead
             passes &= self._hit(start, start + (ranges - error) * ahead * np.exp(1j * side * _HEADING), height)
         reaches = self._hit(np.full(len(ranges), origin), origin + (ranges + error) * ahead, height)
-        if self._is_at_station(origin):  # many drivers report a wall within the minimum range as no return
-            near = vehicle.scanners[scan.scanner].min_range + error
-            is_seen = ~self._hit(np.full(len(ranges), origin), origin + near * ahead, height)
-            reaches, passes = reaches & is_seen, passes & is_seen
-        return int(reaches.sum()), int(passes.sum())
-
-    def _is_at_station(self, scanner: complex) -> bool:
-        """Return whether a scanner's position, m, may be that of a docked rover, which has no clearance from walls."""
-        reach = 2.0 * self._config.vehicle.radius + self.error
-        return any(abs(complex(each.x, each.y) - scanner) < reach for each in self._config.corridors)
+        # many drivers report a wall within the minimum range as no return, as they do at a station
+        near = vehicle.scanners[scan.scanner].min_range + error
+        is_seen = ~self._hit(np.full(len(ranges), origin), origin + near * ahead, height)
+        return int((reaches & is_seen).sum()), int((passes & is_seen).sum())
 
     def _hit(self, starts: Array, ends: Array, height: float) -> NDArray[np.bool_]:
         """Return which segments, between complex points in m, meet a known wall that is higher than `height`, m."""

@@ -24,6 +24,7 @@ from swarm_consensus.robot.tracking.following import (
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED, twist_fault, usable
 from swarm_consensus.robot.tracking.stall_monitor import GENTLE, StallMonitor
 from swarm_consensus.safety.constraints import FilterResult
+from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
 from swarm_consensus.safety.sensing.outline import UNSEEN
 from swarm_consensus.safety.shield import STILL, SetpointFollower, Shield, ShieldStep
@@ -34,6 +35,7 @@ from swarm_consensus.utilities.arrays import Vector, dot, norm, spatial
 
 STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
 _BLOCKED: Final = 0.4  # share of the requested velocity below which the robot turns to look
+_HOLDING: Final = 0.05  # m/s or rad/s, up to which a command only holds the pose
 _FACES: Final = 0.25  # rad
 _MOVES: Final = 0.1  # m/s, from which a drone faces its course
 _OVERLAP: Final = 0.25  # share of the field of view by which it turns between two scans, at most
@@ -207,6 +209,7 @@ class VehicleTracking(SetpointFollower):
         self._has_coasted = False  # it has missed ticks, and has not been near its setpoint since
         self.is_stale = False  # no odometry has arrived, as opposed to an unusable one
         self.passes: VelocityCommand | None = None
+        self.blocker: Limit | None = None  # what the body would have swept with the last command
         self._kept = 0.0  # least share of this tick's filtered velocity that is fed forward
         self.velocity = STILL
 
@@ -300,6 +303,7 @@ class VehicleTracking(SetpointFollower):
         if sensed is not None and sensed.glance is not None and pose is not None and may_turn:
             sensed.glance = None if self.gaze.glance(sensed.glance, pose.heading) else sensed.glance
         turned = self.gaze.turned(command)
+        self.blocker = None
         command = command if command is STOP else self._allowed(turned)
         if not self.body.traits.flies:
             self.stall.command(command)
@@ -314,7 +318,10 @@ class VehicleTracking(SetpointFollower):
             command = VelocityCommand(command.linear.clip(-teammates.limit, teammates.limit), command.yaw_rate)
         if rule is None or (rule.shape.is_round and not rule.is_checking):
             return command
-        share = self._shield.gate.share(spatial(command.linear), command.yaw_rate, self._tick)
+        linear = spatial(command.linear)
+        share = self._shield.gate.share(linear, command.yaw_rate, self._tick)
+        if share < 1.0 and max(abs(linear[0]), abs(command.yaw_rate)) > _HOLDING:
+            self.blocker = rule.blocker(linear[0], command.yaw_rate)
         if share:
             return VelocityCommand(share * command.linear, share * command.yaw_rate)
         return VelocityCommand(STOP.linear, command.yaw_rate) if rule.shape.is_round else STOP

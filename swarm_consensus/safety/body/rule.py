@@ -23,7 +23,6 @@ from numpy.typing import NDArray
 
 from swarm_consensus.safety.body.floor import SeenFloor
 from swarm_consensus.safety.body.momentum import Momentum
-from swarm_consensus.safety.body.obstruction import ObstructionWatch
 from swarm_consensus.safety.body.shape import NOISE, BodyShape, BodySweep
 from swarm_consensus.safety.body.station import StationSurface
 from swarm_consensus.safety.config import SafetyConfig
@@ -75,7 +74,6 @@ class BodyRule:
         self.speed = vehicle.creep_speed if uses_passages else math.inf  # m/s, the limit in creep mode
         self.floor = SeenFloor(vehicle.scanners, 2.0 * clearance + _LOOKOUT) if vehicle.scanners else None
         self.momentum = Momentum(vehicle, config.period)
-        self.watch = ObstructionWatch(config.period)
         self._clearance = clearance
         self._team_floor = team_floor
         self._map = decomposed(config.obstacles, config.fence)
@@ -126,7 +124,6 @@ class BodyRule:
         """Take this tick's position and heading, its usable scans, and the position error beyond the bound, m."""
         self._pose = pose
         self._error = error
-        self.watch.observe(pose)
         self._passed = (0.0, 0.0)
         self._intruders = _NOTHING
         if self.floor is not None and scans:
@@ -206,8 +203,6 @@ class BodyRule:
         found = self._in_sweep(speed, yaw_rate, spare)
         if found is None:
             self._passed = (speed, yaw_rate)
-        else:
-            self.watch.note(found, speed, yaw_rate)
         return found
 
     def _in_sweep(self, speed: float, yaw_rate: float, spare: float) -> Limit | None:

@@ -167,6 +167,12 @@ a rectangle with a blind sector relies on its scans:
   new: 'True'
   origin: docs/specification/guarantees.md
   guarantee: S13
+a wide blind sector counts as a post:
+  file: safety/vehicle.py
+  old: '_POST = 0.1 '
+  new: '_POST = 1.0 '
+  origin: docs/specification/guarantees.md
+  guarantee: S13
 a speed limit ignores the corners:
   file: safety/gate.py
   old: "        if self._has_corners:\n            excess"

@@ -23,6 +23,10 @@ LENGTH, WIDTH = 0.89, 0.58
 BLIND = {"kind": "rover", "footprint_m": [LENGTH, WIDTH], "speed_m_s": 1.2, "localisation_m": [0.03, 0.0]}
 AMR = BLIND | {"scanner": {}}
 FRONT = BLIND | {"scanner": {"like": "sick_tim", "position_m": [0.35, 0.0]}}  # it does not see behind itself
+END_LIDARS = [  # of 180 degrees: a full turn together, but blind beside the body
+    {"field_of_view_rad": 3.142, "beams": 180, "range_m": 8, "position_m": [x, 0.0], "heading_rad": heading}
+    for x, heading in ((0.44, 0.0), (-0.44, 3.142))
+]
 DRIFT = {"drift_std_m": 0.01, "drift_s": 5.0}  # up to 3 cm, besides the default noise of 1 cm
 LAYOUTS = ("door", "beside a wall", "from a corridor", "aisle", "dead end", "bend", "automatic door")
 _DEPTH = 3.0  # m, of an aisle

@@ -27,6 +27,8 @@ def _put_down(crossing: Crossing, pallet: shapely.Polygon, time: float, rng: Ran
 
 def pallet_beside_robot(crossing: Crossing, _: Encounter, rng: Random) -> None:
     """It is put down within the circle of a rectangle that stands, and that will soon turn."""
+    if "ends" in crossing.world["vehicles"]:  # that would be its blind sector
+        raise UnsuitableDrawError
     time, position, heading, (_, width) = pick(rng, crossing.pauses)
     aside = rng.choice([-1j, 1j]) * (0.5 * (width + _PALLET_M[1]) + between(rng, 0.13, 0.22))
     _put_down(crossing, outline_at(_PALLET_M, position + aside * cmath.rect(1.0, heading), heading), time, rng)
@@ -63,6 +65,20 @@ def robot_is_left_at_station(crossing: Crossing, at: Encounter, rng: Random) -> 
     crossing.lasts_until = 25.0
 
 
+def rectangle_starts_beside_robot(crossing: Crossing, _: Encounter, rng: Random) -> None:
+    """The last robot is never switched on, and stands within the circle in which the rectangle turns."""
+    world = crossing.world
+    *others, last = world["robots"]
+    footprints = {each["name"]: world["vehicles"][each["vehicle"]].get("footprint_m") for each in others}
+    if not crossing.starts_anywhere or len(others) < 2 or last["vehicle"] != "low" or world.get("faults"):
+        raise UnsuitableDrawError
+    name = pick(rng, [name for name, footprint in footprints.items() if footprint])
+    (x, y), aside = last["position_m"], 0.334 + 0.5 * footprints[name][1] + between(rng, 0.13, 0.2)
+    last["joins_s"] = faults.FOR_EVER
+    add_fault(crossing, name, crash_s=0.1, restart_s=1.0, position_m=[x, round(y + aside, 3)], heading_rad=0.0)
+    crossing.lasts_until = 20.0
+
+
 def joystick(crossing: Crossing, at: Encounter, rng: Random) -> None:
     """A person spins, reverses and rams with one robot. `Aftermath` sends the commands."""
     crossing.world["external"] = {"takeover": [at.first]}
@@ -75,6 +91,7 @@ FAULTS: tuple[Fault, ...] = (
     *[robot_shuts_down] * 2,
     both_shut_down,
     *[robot_is_left_at_station] * 3,
+    *[rectangle_starts_beside_robot] * 3,
     *[joystick] * 2,
     faults.all_radios_fail,
     faults.robots_are_cut_off,

@@ -10,7 +10,7 @@ from random import Random
 from typing import Any
 
 from experiments.conveyors import LIDARS, WAYS
-from experiments.rectangles import DRIFT
+from experiments.rectangles import DRIFT, END_LIDARS
 
 from campaign.contacts.crossings import RATE, Crossing
 from campaign.draft import between, rectangle
@@ -24,18 +24,27 @@ VEHICLES = {
     "amr": _SCANNING | {"footprint_m": [0.89, 0.58], "speed_m_s": 1.2},
     "long": _SCANNING | {"footprint_m": [1.2, 0.6], "speed_m_s": 1.0},
     "lidars": _SCANNING | {"footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "scanner": LIDARS},
+    "ends": _SCANNING | {"footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "scanner": END_LIDARS},
     "low": _SCANNING | {"like": "jackal", "speed_m_s": 0.85},
     "tall": _SCANNING | {"radius_m": 0.45, "speed_m_s": 1.0, "height_m": 0.38},
 }
-_FLEETS = (("amr",), ("long",), ("lidars",), ("amr", "low"), ("long", "low"), ("tall", "low"), ("amr", "tall"))
-_WEIGHTS = (4, 2, 1, 2, 1, 3, 1)  # two real lidars take several times as long
-_DOORS_M = {"amr": 1.0, "long": 1.05, "lidars": 1.0, "low": 1.15, "tall": 1.4}  # the narrowest that is drawn
+_FLEETS = {  # with their weights; two real lidars take several times as long
+    ("amr",): 4,
+    ("long",): 2,
+    ("lidars",): 1,
+    ("amr", "low"): 2,
+    ("long", "low"): 1,
+    ("tall", "low"): 3,
+    ("amr", "tall"): 1,
+    ("low", "ends"): 1,
+}
+_DOORS_M = {"amr": 1.0, "long": 1.05, "lidars": 1.0, "ends": 1.0, "low": 1.15, "tall": 1.4}  # the narrowest drawn
 _STARTS_M = ([-3.8, -0.4], [1.6, 0.3], [4.4, -2.0])
 
 
 def draw_hall(rng: Random) -> Crossing:
     """The first robot begins at the station. The others come through the door to it, and all go back and forth."""
-    (kinds,) = rng.choices(_FLEETS, _WEIGHTS)
+    (kinds,) = rng.choices([*_FLEETS], [*_FLEETS.values()])
     vehicles = [*rng.sample(kinds, len(kinds)), kinds[0], kinds[-1]][: rng.choice([2, 2, 2, 3])]
     robots = [
         {"name": f"r{index}", "vehicle": vehicle, "position_m": start, "heading_rad": between(rng, -3.1, 3.1)}
@@ -97,7 +106,7 @@ def _add_rules(rng: Random, world: dict[str, Any], door: float) -> None:
     """Draw the start-up protocol, dead spots, zones and people."""
     if rng.random() < 0.6:
         world["control"]["starts"] = "anywhere"
-    if rng.random() < 0.4:  # the far corners of the eastern room have no coverage
+    if rng.random() < 0.4 and "ends" not in world["vehicles"]:  # the far corners of the eastern room have no coverage
         world["control"]["separation"] = "scanner"
         world["radio"] |= {"range_m": 4, "access_points_m": [[-3.5, 0.0], [0.0, 0.0]]}
     zones = []
