@@ -10,6 +10,7 @@ import shapely
 from campaign.contacts import faults
 from campaign.contacts.crossings import Crossing
 from campaign.contacts.faults import Encounter, Fault, add_fault, draw_end
+from campaign.contacts.halls import VEHICLES, size_of
 from campaign.draft import UnsuitableDrawError, between, pick
 from swarm_consensus.safety.body.shape import outline_at
 
@@ -69,13 +70,14 @@ def rectangle_starts_beside_robot(crossing: Crossing, _: Encounter, rng: Random)
     """The last robot is never switched on, and stands within the circle in which the rectangle turns."""
     world = crossing.world
     *others, last = world["robots"]
-    footprints = {each["name"]: world["vehicles"][each["vehicle"]].get("footprint_m") for each in others}
-    if not crossing.starts_anywhere or len(others) < 2 or last["vehicle"] != "low" or world.get("faults"):
+    if not crossing.starts_anywhere or len(others) < 2 or world.get("faults"):
         raise UnsuitableDrawError
-    name = pick(rng, [name for name, footprint in footprints.items() if footprint])
-    (x, y), aside = last["position_m"], 0.334 + 0.5 * footprints[name][1] + between(rng, 0.13, 0.2)
-    last["joins_s"] = faults.FOR_EVER
-    add_fault(crossing, name, crash_s=0.1, restart_s=1.0, position_m=[x, round(y + aside, 3)], heading_rad=0.0)
+    robot = pick(rng, [each for each in others if "footprint_m" in VEHICLES[each["vehicle"]]])
+    widths = [size_of(each["vehicle"])[1] for each in (robot, last)]
+    x, y = last["position_m"]
+    beside = {"position_m": [x, round(y + 0.5 * sum(widths) + between(rng, 0.13, 0.2), 3)], "heading_rad": 0.0}
+    last |= {"joins_s": faults.FOR_EVER, "heading_rad": 0.0}
+    add_fault(crossing, robot["name"], crash_s=0.1, restart_s=1.0, **beside)
     crossing.lasts_until = 20.0
 
 

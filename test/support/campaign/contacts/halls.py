@@ -71,6 +71,11 @@ def draw_hall(rng: Random) -> Crossing:
     return Crossing(world, unit=1.8, fragile=[], begins=4.0 + PLACED_S * is_late, is_tethered=False)
 
 
+def size_of(vehicle: str) -> list[float]:
+    """Return the length and the width, m."""
+    return VEHICLES[vehicle].get("footprint_m") or [2.0 * {"low": 0.334, "tall": 0.45}[vehicle]] * 2
+
+
 def _walls(door: float) -> list[list[list[float]]]:
     """Return the conveyor, both sides of the door, and the outer walls."""
     side = 0.5 * (_HALF_Y - 0.5 * door)
@@ -85,9 +90,7 @@ def _walls(door: float) -> list[list[list[float]]]:
 def _station(rng: Random, vehicles: list[str]) -> dict[str, Any]:
     """The largest vehicle has the gap. Without one, it touches the conveyor on purpose."""
     way, gap = rng.choice(WAYS), rng.choice([0.0, 0.07, 0.07, 0.15])
-    radii = {"low": 0.334, "tall": 0.45}
-    sizes = [VEHICLES[each].get("footprint_m") or [2.0 * radii[each]] * 2 for each in vehicles]
-    half = 0.5 * max(size[way == "alongside"] for size in sizes)
+    half = 0.5 * max(size_of(each)[way == "alongside"] for each in vehicles)
     pose = {"at_m": [round(_FACE + half + gap, 3), 0.0], "heading_rad": round(math.pi, 4), "approach_m": 0.7}
     if way == "backwards":
         pose |= {"heading_rad": 0.0, "backwards": True}
