@@ -130,7 +130,7 @@ REFUSED = {
     "scanner separation": ("drone", "no scanner", "apart", "redundancy"),
     "redundancy": ("access points",),
     "terrain": ("rover", "pedestrians", "low obstacle"),
-    "drone": ("capacity", "door"),
+    "drone": ("door",),
     "multirotors": ("footprint",),
     "unmapped walls": ("drone", "no scanner"),
     "claims": ("permits", "blocking walls"),

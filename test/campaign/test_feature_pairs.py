@@ -27,7 +27,7 @@ REFUSALS = (
     "with claims it must be pass",
     "a fixed (set of voters|number|roster)",
     "one log",
-    "only rovers obey it",
+    "cannot wait in a door",
     "leaves the scan plane",
     "need no territories",
     "robots keep no links",

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import os
-from typing import NamedTuple
 
 import pytest
-from campaign.cases import case_of
+from campaign.cases import case_of, drawn, first_valid
 from campaign.findings import JAM, failures
 from campaign.runs import run
 from campaign.selection import ROWS
@@ -16,30 +15,8 @@ FIRST_NEW = int(os.environ.get("SWARM_FIRST_SEED", ROWS))
 MOST_JAMS = 0.25  # of the runs
 
 
-class KnownFault(NamedTuple):
-    symptom: str  # part of each finding; any other finding fails the test
-    cause: str
-
-
 class KnownFaultError(Exception):
-    """A run has failed as its entry in `KNOWN_FAULTS` says."""
-
-
-# Faults of the product, by seed. The test of such a seed fails once the fault is repaired, until its entry is removed.
-KNOWN_FAULTS = {
-    27: KnownFault(
-        "retired without a quorum",
-        "A robot that is retired while no other hears it still counts for the quorum. The others stand, although they "
-        "know that it is retired, until an operator gives a second, forced order.",
-    ),
-}
-
-
-def marked(seed: int):
-    marks = [] if seed < ROWS else [pytest.mark.release]
-    if seed in KNOWN_FAULTS:
-        marks.append(pytest.mark.xfail(reason=KNOWN_FAULTS[seed].cause, raises=KnownFaultError, strict=True))
-    return pytest.param(seed, marks=marks)
+    """A run has failed because of a known fault of the product."""
 
 
 def report(seed: int, findings: list) -> str:
@@ -48,12 +25,25 @@ def report(seed: int, findings: list) -> str:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [marked(seed) for seed in sorted({*range(ROWS), *KNOWN_FAULTS})])
+@pytest.mark.parametrize("seed", range(ROWS))
 def test_mixed_world_keeps_every_guarantee_and_resumes_its_work(seed: int) -> None:
     found = failures(run(case_of(seed)))
-    if found and seed in KNOWN_FAULTS and all(KNOWN_FAULTS[seed].symptom in each.text for each in found):
-        raise KnownFaultError(report(seed, found))
     assert not found, report(seed, found)
+
+
+@pytest.mark.slow
+@pytest.mark.xfail(reason="it counts for the quorum until a second, forced order", raises=KnownFaultError, strict=True)
+def test_robots_go_on_without_one_that_is_retired_while_none_hears_it() -> None:
+    """The features are listed, since those of a seed change with the table of features."""
+    features = (
+        "added_robot airtime anywhere blank_disk blocking_walls deaf estimates flocking hostile_commands late_start "
+        "latency obstacles one_way_lanes packet_loss parking ramming rectangles redundant_links retirement "
+        "short_timeouts shutdown speed_zone"
+    )
+    found = failures(run(first_valid(27, frozenset(features.split()), drawn)))
+    if found and all("retired without a quorum" in each.text for each in found):
+        raise KnownFaultError(found)
+    assert not found
 
 
 @pytest.mark.slow
@@ -61,7 +51,7 @@ def test_mixed_world_keeps_every_guarantee_and_resumes_its_work(seed: int) -> No
 @pytest.mark.parametrize("batch", range(2))
 def test_new_mixed_worlds_pass_and_few_end_in_a_jam(batch: int) -> None:
     first = FIRST_NEW + batch * ROWS
-    results = {seed: run(case_of(seed)) for seed in range(first, first + ROWS) if seed not in KNOWN_FAULTS}
+    results = {seed: run(case_of(seed)) for seed in range(first, first + ROWS)}
     failed = [report(seed, failures(found)) for seed, found in results.items() if failures(found)]
     assert not failed, "\n".join(failed)
     jammed = [seed for seed, found in results.items() if any(each.kind == JAM for each in found)]

@@ -92,11 +92,9 @@ def _outside_problems(scenario: Scenario, index: int) -> Iterator[str]:
 
 
 def _drone_problems(scenario: Scenario, index: int) -> Iterator[str]:
-    zone = scenario.zones[index]
-    given = {"capacity": zone.capacity, "door": zone.door}
-    for key in [key for key, value in given.items() if value][:1]:
-        if any(model.dims == 3 for model in models_of(scenario)):
-            yield f"zones[{index}].{key} is given, but only rovers obey it; remove it, or the multirotors"
+    if scenario.zones[index].door and any(model.dims == 3 for model in models_of(scenario)):
+        why = "a multirotor cannot wait in a door that is not confirmed open"
+        yield f"zones[{index}].door is given, but {why}; remove it, or the multirotors"
 
 
 def _lane(zone: ZoneSpec) -> Iterator[shapely.Polygon]:

@@ -17,6 +17,18 @@ def test_robots_from_both_sides_take_turns_in_an_aisle() -> None:
     assert judged(sim)["entries"] == {"aisle": 3}
 
 
+def test_drones_take_turns_with_a_rover_in_a_zone() -> None:
+    strip = {"name": "strip", "polygon_m": box(-1, -5, 1, 5), "capacity": 1}
+    starts, goals = [[-3, 3], [-3, 0, 2], [3, -3, 2]], [[4, 3], [4, 0], [-4, -3]]
+    world = halls(starts, goals, zones=[strip], altitude_m=[0.5, 5])
+    for robot in world["robots"][1:]:
+        robot["vehicle"] = "crazyflie"
+    sim = Simulation(world)
+    arrive(sim)
+    assert judged(sim)["entries"] == {"strip": 3}
+    assert judged(sim)["longest_wait_s"] > 2.0  # the time in which another robot crosses the strip
+
+
 def test_a_joystick_stops_at_a_full_zone() -> None:
     world = halls([[-3, -3], [3, 3]], [], zones=[ROOM], external={"takeover": ["r0"]})
     sim = Simulation(world)

@@ -31,7 +31,7 @@ SHELF = {"places": [{"name": "shelf", "at_m": [5, 0]}]}
         ([DOOR], {"agreement": None}, "agreement is missing.*'gate'"),
         ([DOOR], {"doors": [{"zone": "gat"}]}, "did you mean 'gate'"),
         ([], {"doors": [{"zone": "gate"}]}, "no such zone"),
-        ([DOOR], DRONE, "'gate'.* only rovers"),
+        ([DOOR], DRONE, "'gate'.* cannot wait in a door"),
         ([DOOR | {"polygon_m": box(-4, 0, 0, 1)}], {}, "position_m is in zone 'gate', which is a door"),
         ([DOOR], {"places": [{"name": "bay", "at_m": [0, 0], "parking": True}]}, "parking is true in zone 'gate'"),
         ([EAST | {"name": f"z{number}"} for number in range(129)], {}, "at most 128"),
