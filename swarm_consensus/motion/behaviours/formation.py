@@ -127,7 +127,7 @@ class Formation:
         over = situation.towards(centre)
         if (over[2:] != centre[2:]).any():  # the path crosses over a wall
             return over
-        if guidance.sees(situation.position, goal):
+        if guidance.is_direct(situation.position, goal):
             return situation.beside(goal, centre)
         if self._planned_slot != slot:
             ahead = guidance.waypoint(situation.position, centre)
@@ -169,7 +169,7 @@ class LedFormation:
         if leader is None or place is None or not row.size:
             return PreferredVelocity(np.zeros_like(situation.position), arrived=True, note=note)
         goal = self._centre(leader[0]) + self._places.slots[place]
-        if not self._briefing.guidance.sees(situation.position, goal):
+        if not self._briefing.guidance.is_direct(situation.position, goal):
             pull = self._chase.velocity(situation, int(row[0]))
             return PreferredVelocity(pull, arrived=False, pushing=True, note=note)
         return _keep(situation, goal, _fitted(leader[1], len(goal)), note)

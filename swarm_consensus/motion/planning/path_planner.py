@@ -316,6 +316,15 @@ class ShortestPaths:
         line = shapely.points(ends[0]) if ends[0].tolist() == ends[1].tolist() else shapely.linestrings(ends)
         return not any(shapely.dwithin(walls, line, distance) for walls, distance in self._near)
 
+    def is_direct(self, start: Array, end: Array) -> bool:
+        """Return whether a robot may drive straight to a point: it `sees` it, and no lane runs the other way."""
+        return self.sees(start, end) and not self.opposes(start, end)
+
+    def opposes(self, start: Array, end: Array) -> bool:
+        """Return whether the segment between two points, (d,) m, runs against a one-way lane."""
+        zones = self.zones
+        return zones is not None and bool(zones.layout.opposed(np.array((start[:2], end[:2]))))
+
     def next_corners(self, position: Array, goal: Array) -> Array:
         """Return the first three points of the path, (3, 2) m; only the start if the goal is visible or unreachable."""
         start, end = self.nearest_free_point(position), self.nearest_free_point(goal)

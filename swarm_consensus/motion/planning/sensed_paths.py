@@ -155,6 +155,9 @@ class SensedPaths:
     def sees(self, start: Array, end: Array) -> bool:
         return self.known.sees(start, end) and self.is_clear(np.array((start[:2], end[:2])), GRAZE)
 
+    def is_direct(self, start: Array, end: Array) -> bool:
+        return self.sees(start, end) and not self.known.opposes(start, end)
+
     def is_clear(self, corners: Array, share: float) -> bool:
         """Return whether a polyline, (k, 2) m, keeps a `share` of the clearance from all sensed obstacles."""
         return not len(self._beside(corners @ _XY, share * self._site.clearance))

@@ -16,6 +16,18 @@ def test_a_robot_goes_round_to_a_goal_behind_it() -> None:
     assert judged(sim)["entries"] == {"east": 2, "west": 1}
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "shape", [{"slots_m": [[0, 0], [0, -1.6]]}, {"slots_m": [[0, -1.6]], "leader": "r0"}], ids=["no leader", "leader"]
+)
+def test_a_formation_takes_no_short_cut_against_a_lane_to_a_slot_that_it_sees(shape) -> None:
+    mission = {"behaviour": "formation", "goal_m": [-5.5, -0.9]} | shape
+    sim = Simulation(halls([[-5.5, -0.9], [4.5, -2.5]], [], (-2.5, 2.5), 3.0, zones=LOOP, mission=mission))
+    while not sim.done and sim.state.positions[:, 0].max() > -4.0:
+        sim.step()
+    assert judged(sim)["entries"] == {"west": 1}
+
+
 def test_a_robot_makes_way_forwards_and_comes_back_round() -> None:
     sim = Simulation(halls([[-6, -2.5], [-1.5, -2.5]], [[6, -2.5]], (-2.5, 2.5), 3.0, zones=LOOP))
     arrive(sim)

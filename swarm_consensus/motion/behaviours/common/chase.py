@@ -59,7 +59,7 @@ class Chase:
 
     def _towards(self, position: Array, other: Array) -> Array:
         """Return the next waypoint, (d,) m."""
-        if self._guidance.sees(position, other):
+        if self._guidance.is_direct(position, other):
             self._trace = None
             return other
         trace = self._trace
