@@ -53,6 +53,7 @@ class Closed:
     limit: Limit
     middle: Array  # (2,) m
     radius: float  # m
+    core: float = 0.0  # m from the middle, within which a setpoint may leave in any direction
 
 
 def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float, gain: float) -> None:
@@ -340,7 +341,7 @@ class SafetyFilter:
             outline.keep_clear(into, self.clearance + margin.extra, self._gain)
 
     def _keep_out(self, into: Constraints, own: RobotPlace, disc: Closed) -> None:
-        """Keep out of a disc; from inside, do not go further in."""
+        """Keep out of a disc; from inside, do not go further in. A rover may back out across a dock's middle."""
         x, y = disc.middle.tolist()
         x, y = x - own.x, y - own.y
         if own.trails:  # from the nearest point of its segment
@@ -350,7 +351,7 @@ class SafetyFilter:
             share = min(max(share, 0.0), 1.0)
             x, y = x + (1.0 - share) * u, y + (1.0 - share) * v
         distance = math.sqrt(x * x + y * y)
-        if 0.0 < distance < disc.radius + self.horizon:
+        if disc.core < distance < disc.radius + self.horizon:
             bound = self._gain * max(distance - disc.radius, 0.0)
             into.add(x / distance, y / distance, 0.0, 0.0, bound, disc.limit)
 

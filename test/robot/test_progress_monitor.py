@@ -52,7 +52,8 @@ def test_robot_that_a_link_holds_back_names_it() -> None:
 
 
 @pytest.mark.parametrize(
-    ("active", "detail"), [((WALL,), "obstacle 1"), ((WALL, Limit("near", 1)), "r1"), ((Limit("link", 1),), "link r1")]
+    ("active", "detail"),
+    [((Limit("speed"), WALL), "obstacle 1"), ((WALL, Limit("near", 1)), "r1"), ((Limit("link", 1),), "link r1")],
 )
 def test_blocked_is_reported_after_some_seconds_and_ends_with_progress(orders: Any, active: Any, detail: str) -> None:
     monitor, reports = new_monitor(orders()), []

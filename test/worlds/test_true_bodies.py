@@ -174,6 +174,32 @@ def test_a_rectangle_that_restarts_at_the_conveyor_backs_out(way, vehicle):
     assert all(sim.verdict().expectations)
 
 
+@pytest.mark.slow
+def test_a_rectangle_without_a_lease_backs_out_across_the_middle_of_its_charger():
+    place = {"name": "charger", "at_m": [0, 0], "heading_rad": 0, "approach_m": 0.8, "within_m": 0.1}
+    keys = {
+        "places": [place],
+        "docks": [{"name": "dock", "place": "charger", "reach_m": 1.2, "power_w": 600}],
+        "battery": {"capacity_j": 6000, "idle_w": 1, "motion_j_m": 5, "charge_w": 600},
+        "obstacles": [{"polygon_m": rectangle(0.85, 0.0, 0.3, 0.3)}],
+        "agreement": {"permits": {}},
+        "faults": [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": [0.06, 0], "heading_rad": 0}],
+        "mission": {"behaviour": "go_to", "goal_m": [-4, 0]},
+    }
+    sim = Simulation(site({"a": (BLIND, [-4, 0])}, 25, {"starts": "anywhere"}, **keys))
+    while sim.state.time < 1.5:
+        sim.step()
+    (robot,) = sim._loop.agents
+    robot.halt()
+    while sim.state.time < 16.0:  # after a restart, its dock stays open for one lease of 12 s
+        sim.step()
+    assert sim.state.positions[0, 0] > 0.03
+    robot.resume()
+    while not sim.done:
+        sim.step()
+    assert sim.state.positions[0, 0] < -0.8
+
+
 def docked_by_controller(gap):
     """Return the verdict of a docking controller that drives straight on at full speed, and where the nose ends, m."""
     world = conveyor_world("nose first", gap=gap, vehicle=AMR) | {"external": {"takeover": ["a"]}, "duration_s": 18}

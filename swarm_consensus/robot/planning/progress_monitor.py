@@ -105,8 +105,8 @@ def blocker(active: tuple[Limit, ...], names: tuple[str, ...]) -> str:
 
 
 def _foremost(active: tuple[Limit, ...]) -> Limit:
-    """Prefer a constraint of another robot, since the path planner leads along walls."""
+    """Prefer a constraint of another robot, since the path planner leads along walls. A speed limit blocks nobody."""
     for limit in active:
         if limit.robot is not None:
             return limit
-    return active[0]
+    return next((limit for limit in active if limit.kind != "speed"), active[0])

@@ -117,7 +117,7 @@ class ChargingPlanner:
         self.keep: Array = np.array([dock.reach + me.reach + SLACK for dock in self.docks])  # m, for the setpoint
         self.middle: Array = np.array([dock.position for dock in self.docks])
         self.closed = [
-            Closed(Limit("dock", name=f"dock {dock.name}"), dock.position, keep)
+            Closed(Limit("dock", name=f"dock {dock.name}"), dock.position, keep, 0.5 * dock.reach)
             for dock, keep in zip(self.docks, self.keep.tolist(), strict=True)
         ]
         self._config, self._fleet = config, fleet
