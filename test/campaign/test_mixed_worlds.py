@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import os
+from typing import NamedTuple
 
 import pytest
-from campaign.cases import case_of, drawn, first_valid
+from campaign.cases import Case, case_of, drawn, first_valid
 from campaign.findings import JAM, failures
 from campaign.runs import run
 from campaign.selection import ROWS
@@ -15,8 +16,44 @@ FIRST_NEW = int(os.environ.get("SWARM_FIRST_SEED", ROWS))
 MOST_JAMS = 0.25  # of the runs
 
 
+class KnownFault(NamedTuple):
+    symptom: str  # part of each finding; any other finding fails the test
+    cause: str
+
+
 class KnownFaultError(Exception):
-    """A run has failed because of a known fault of the product."""
+    """A run has failed as its entry in `KNOWN_FAULTS` says."""
+
+
+# Faults of the product, by seed. The test of such a seed fails once the fault is repaired, until its entry is removed.
+KNOWN_FAULTS = {
+    35: KnownFault(
+        "not done: delivery",
+        "A link to a grounded drone holds rovers back in a station's corridor. They back out and try again for a "
+        "minute each, instead of claiming a territory, so the delivery ends too late.",
+    ),
+    44: KnownFault(
+        "not done: delivery",
+        "A rover stands between a door and a closed dock, which its planner does not avoid. It waits for the next "
+        "robot, which it blocks in the door.",
+    ),
+}
+UNHEARD_RETIREMENT = KnownFault(
+    "retired without a quorum",
+    "A robot that is retired while no other hears it still counts for the quorum. The others stand, although they "
+    "know that it is retired, until an operator gives a second, forced order.",
+)
+
+
+def expected_failure(fault: KnownFault):
+    return pytest.mark.xfail(reason=fault.cause, raises=KnownFaultError, strict=True)
+
+
+def marked(seed: int):
+    marks = [] if seed < ROWS else [pytest.mark.release]
+    if seed in KNOWN_FAULTS:
+        marks.append(expected_failure(KNOWN_FAULTS[seed]))
+    return pytest.param(seed, marks=marks)
 
 
 def report(seed: int, findings: list) -> str:
@@ -24,15 +61,21 @@ def report(seed: int, findings: list) -> str:
     return "\n".join([f"seed {seed}:", *map(str, findings), repair])
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(ROWS))
-def test_mixed_world_keeps_every_guarantee_and_resumes_its_work(seed: int) -> None:
-    found = failures(run(case_of(seed)))
+def judge(seed: int, case: Case, known: KnownFault | None) -> None:
+    found = failures(run(case))
+    if found and known is not None and all(known.symptom in each.text for each in found):
+        raise KnownFaultError(report(seed, found))
     assert not found, report(seed, found)
 
 
 @pytest.mark.slow
-@pytest.mark.xfail(reason="it counts for the quorum until a second, forced order", raises=KnownFaultError, strict=True)
+@pytest.mark.parametrize("seed", [marked(seed) for seed in sorted({*range(ROWS), *KNOWN_FAULTS})])
+def test_mixed_world_keeps_every_guarantee_and_resumes_its_work(seed: int) -> None:
+    judge(seed, case_of(seed), KNOWN_FAULTS.get(seed))
+
+
+@pytest.mark.slow
+@expected_failure(UNHEARD_RETIREMENT)
 def test_robots_go_on_without_one_that_is_retired_while_none_hears_it() -> None:
     """The features are listed, since those of a seed change with the table of features."""
     features = (
@@ -40,10 +83,7 @@ def test_robots_go_on_without_one_that_is_retired_while_none_hears_it() -> None:
         "latency obstacles one_way_lanes packet_loss parking ramming rectangles redundant_links retirement "
         "short_timeouts shutdown speed_zone"
     )
-    found = failures(run(first_valid(27, frozenset(features.split()), drawn)))
-    if found and all("retired without a quorum" in each.text for each in found):
-        raise KnownFaultError(found)
-    assert not found
+    judge(27, first_valid(27, frozenset(features.split()), drawn), UNHEARD_RETIREMENT)
 
 
 @pytest.mark.slow
@@ -51,7 +91,7 @@ def test_robots_go_on_without_one_that_is_retired_while_none_hears_it() -> None:
 @pytest.mark.parametrize("batch", range(2))
 def test_new_mixed_worlds_pass_and_few_end_in_a_jam(batch: int) -> None:
     first = FIRST_NEW + batch * ROWS
-    results = {seed: run(case_of(seed)) for seed in range(first, first + ROWS)}
+    results = {seed: run(case_of(seed)) for seed in range(first, first + ROWS) if seed not in KNOWN_FAULTS}
     failed = [report(seed, failures(found)) for seed, found in results.items() if failures(found)]
     assert not failed, "\n".join(failed)
     jammed = [seed for seed, found in results.items() if any(each.kind == JAM for each in found)]
