@@ -6,6 +6,7 @@ import math
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.arrivals import visit_notes
+from swarm_consensus.scenario.checks.places import station_notes
 from swarm_consensus.scenario.checks.site import unmapped_notes
 from swarm_consensus.scenario.losses import losses
 from swarm_consensus.scenario.stacking import stacking_notes
@@ -36,6 +37,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
     notes += losses(scenario)
     notes += unmapped_notes(scenario)
     notes += visit_notes(scenario)
+    notes += station_notes(scenario)
     for system in systems_of(scenario):
         notes += system.notes(scenario)
     return tuple(filter(None, notes))

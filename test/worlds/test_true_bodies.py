@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -11,8 +12,10 @@ from experiments.conveyors import CARRIER, LIDARS, WAYS, conveyor_world, handed_
 from experiments.rectangles import AMR, BLIND, END_LIDARS, FRONT, NarrowSite, driven
 
 from swarm_consensus import Simulation
+from swarm_consensus.robot.guidance.docking import _course_error
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.scenario.checks.places import station_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import place
@@ -217,6 +220,22 @@ def test_a_docking_controller_reaches_a_charger_but_gets_no_further_than_its_pos
     verdict, nose = docked_by_controller(0.0)
     assert 0.0 < nose < 0.03 + 0.02 + 0.02  # the position error, the overrun, and the noise
     assert (verdict.metrics["contacts"], verdict.metrics["station_contacts"]) == (0, 1)
+
+
+@pytest.mark.parametrize(("gap", "is_named"), [(0.02, False), (0.04, True), (0.14, False)])
+def test_check_names_a_gap_that_the_position_error_may_close(gap, is_named):
+    notes = [*station_notes(Simulation(conveyor_world("alongside", gap=gap, vehicle=AMR)).scenario)]
+    # the position error twice, 0.02 m of overrun, 0.03 m of noise, 0.01 m of slip, and 0.02 rad at 0.53 m
+    assert ["a gap of 0.13 m rules that out" in each for each in notes] == [True] * is_named
+
+
+def test_a_long_rectangle_that_steers_onto_its_approach_does_not_swing_its_nose_across_it():
+    world = conveyor_world("alongside", vehicle=BLIND | {"footprint_m": [1.2, 0.58]})
+    (config,) = agent_configs(scenario := Simulation(world).scenario, place(scenario, np.random.default_rng(0)))
+    (corridor,) = config.corridors  # northwards, with the conveyor to its east
+    pose = SimpleNamespace(position=(corridor.x - 0.05, -1.5, 0.0), heading=0.5 * math.pi)
+    turn = _course_error(config, corridor, pose, 1.0, 0.0)
+    assert 0.02 < -0.6 * math.sin(turn) <= 0.05
 
 
 @pytest.mark.slow

@@ -25,6 +25,7 @@ _CREEP: Final = 0.015  # m by which it aims beyond the pose, so that it gets the
 _STUCK_S: Final = 2.0  # without progress, after which it is as far in as it can get
 _HANDOVER: Final = 0.08  # m beyond the entrance, at which a user's docking controller takes over
 _LOOKAHEAD: Final = 0.15  # m, least distance over which a lateral error is corrected
+_TIME_CONSTANTS: Final = 3.0  # look-ahead distances in a corridor, after which 5 % of that error remain
 
 
 class Docking:
@@ -85,7 +86,7 @@ class Docking:
         if not self._is_lined_up:
             return commanded(self._steering.towards(pose, corridor.point(-corridor.length)), pose.heading)
         turned = 0.0 if self._must_look else self._turned
-        angle = _course_error(self._steering, corridor, pose, 1.0, turned)
+        angle = _course_error(self._config, corridor, pose, 1.0, turned)
         override = commanded(self._steering.command(0.0, angle, 0.0), pose.heading)
         off = math.remainder(corridor.heading + turned - pose.heading, math.tau)
         is_facing = min(abs(off), abs(angle)) < _FACING
@@ -104,7 +105,7 @@ class Docking:
         return replace(commanded(STOP, pose.heading), cause=cause if self.awaits_controller else None)
 
     def _drive_in(self, pose: VehiclePose, ahead: float) -> Override:
-        vehicle, angle = self._config.vehicle, _course_error(self._steering, self._corridor, pose, 1.0, self._turned)
+        vehicle, angle = self._config.vehicle, _course_error(self._config, self._corridor, pose, 1.0, self._turned)
         self._watch.elapse(self._config.period)
         self._watch.approach(abs(angle) - ahead)
         coasting = math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
@@ -119,7 +120,7 @@ def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) 
     """Return how a rover leaves a corridor: as it came, but a disc that cannot see behind itself turns round."""
     steering, must_turn = UnicycleSteering(config), config.vehicle.footprint is None and not _sees_behind(config)
     reverses = not (corridor.backwards or must_turn)
-    angle = _course_error(steering, corridor, pose, -1.0, 0.0 if reverses else math.pi)
+    angle = _course_error(config, corridor, pose, -1.0, 0.0 if reverses else math.pi)
     distance = corridor.coordinates(pose.position[0], pose.position[1])[0] + corridor.length + 2.0 * MOUTH
     command: VelocityCommand = steering.command(-distance if reverses else distance, angle, SPEED)
     return commanded(command, pose.heading)
@@ -131,9 +132,12 @@ def _sees_behind(config: AgentConfig) -> bool:
 
 
 def _course_error(
-    steering: UnicycleSteering, corridor: ApproachCorridor, pose: VehiclePose, way: float, turned: float
+    config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose, way: float, turned: float
 ) -> float:
     """Return the turn that leads to the centre line, rad, on the `way` in (1) or out (-1), `turned` by an angle."""
     _, left = corridor.coordinates(pose.position[0], pose.position[1])
-    lookahead = max(2.0 * SPEED / steering.gain, _LOOKAHEAD)  # for a damping ratio of 0.7
+    damped = 2.0 * SPEED / UnicycleSteering(config).gain  # for a damping ratio of 0.7
+    # With less than half its length, a rectangle swings its leading end across the line, into a station beside it.
+    length, _ = config.vehicle.footprint or (0.0, 0.0)
+    lookahead = max(damped, min(0.5 * length, corridor.length / _TIME_CONSTANTS), _LOOKAHEAD)
     return math.remainder(corridor.heading + turned - way * math.atan2(left, lookahead) - pose.heading, math.tau)

@@ -33,6 +33,8 @@ class StationSurface:
         Their indices in the map.
     gap
         Their distance from the docked footprint, m.
+    safe_gap
+        The least `gap` at which the body keeps its usual margin, and so cannot touch them, m.
     margin
         The distance that the body keeps from them, m. It is negative if the body may touch them.
     apron
@@ -54,6 +56,7 @@ class StationSurface:
         self._shape = shape
         self._tolerance = vehicle.uncertainty + error  # m, of a return from the surface
         self.gap = float(docked.distance(self._surface)) if self.sources else math.inf
+        self.safe_gap = shape.margin + NOISE + overrun(vehicle) + enlarged
         self.margin = min(shape.margin + NOISE, self.gap - overrun(vehicle) - enlarged)
         self.apron = self._surface.buffer(self._tolerance + error + _COARSE)
         shapely.prepare(self._surface)

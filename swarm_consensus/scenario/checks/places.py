@@ -11,7 +11,7 @@ from swarm_consensus.motion.planning.passage import clearances, passages_of
 from swarm_consensus.safety.body.shape import BodyShape
 from swarm_consensus.safety.body.station import StationSurface, free_margin
 from swarm_consensus.safety.clearances import corridor_clearance, uses_passages
-from swarm_consensus.safety.corridor import ApproachCorridor
+from swarm_consensus.safety.corridor import SPEED, ApproachCorridor
 from swarm_consensus.safety.obstacles import decomposed
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario
@@ -77,6 +77,24 @@ def site_problems(scenario: Scenario) -> Iterator[str]:
         for found in sure(lambda place: [[check.objections(place) for check in checks]], place):
             if all(found):
                 yield from [f"places[{index}]{each}" for each in found[0]]
+
+
+def station_notes(scenario: Scenario) -> Iterator[str]:
+    """Name the first place that leaves a gap to its station, which a vehicle's errors may close."""
+    for model in models_of(scenario):
+        corridors = [corridor_of(place, model) for place in scenario.places]
+        if not any(corridors):
+            continue
+        config = SiteConfig(scenario, model)
+        site, shape = decomposed(config.obstacles, config.fence), BodyShape(model, uses_passages(config))
+        for index, corridor in enumerate(corridors):
+            station = None if corridor is None else StationSurface(corridor, model, shape, site)
+            if station is not None and max(model.uncertainty, _TOUCHING) < station.gap < station.safe_gap:
+                yield (
+                    f"places[{index}] leaves {station.gap:.2f} m to its station, which a rover may touch at up to "
+                    f"{SPEED:g} m/s within its position error; a gap of {station.safe_gap:.2f} m rules that out"
+                )
+                return
 
 
 class PlaceCheck:
