@@ -176,7 +176,7 @@ a title to a dock has no end: test/systems/squads/test_ownership.py::test_a_perm
 a user's command accelerates a drone at once: test/robot/test_sudden_stops.py::test_drone_under_a_users_command_can_stop_at_any_moment_of_its_acceleration[8]
 a view change omits its certificate: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a voter with a log is forgotten between its vote requests: test/systems/shared_log/test_fleet_log.py::test_log_names_a_repair_that_works_if_most_voters_run_with_new_disks[1]
-a wide blind sector counts as a post: test/worlds/test_true_bodies.py::test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss[between its two lidars]
+a wide blind sector counts as a post: test/worlds/test_true_bodies.py::test_scanners_see_all_round_only_if_they_leave_no_sector_in_which_a_robot_can_hide[scanner3-False]
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
 an action begins on the way: test/systems/tasks/deliveries/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
 an action counts as published once it is durable: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
