@@ -207,7 +207,7 @@ class TaskBoard:
             return STALE
         self.submitted += 1
         whole = Part(0, kind_of(task).extent(task))
-        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task))
+        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task), submitted=self._now)
         self._list(entry)
         self.on_change(index, task.name, "submitted", None)
         self._emit("submitted", entry)

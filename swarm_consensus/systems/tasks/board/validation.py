@@ -111,7 +111,8 @@ class TaskValidator:
 
     def _task(self, spec: TaskSpec, path: str, refuse: Refuse) -> StoredTask:
         refuse(self.form_problems(spec, path))
-        common = StoredTask(spec.name, priority=spec.priority, robots=tuple(spec.robots), data=pack_data(spec.data))
+        data, due_s = pack_data(spec.data), round(spec.due_s or 0.0)
+        common = StoredTask(spec.name, priority=spec.priority, robots=tuple(spec.robots), data=data, due_s=due_s)
         checks: TaskChecks = self._checks[kind_asked_by(spec)]
         return checks.stored(spec, common, path, refuse)
 

@@ -45,6 +45,7 @@ class OpenTask(msgspec.Struct, array_like=True):
     gaps: list[SurveyGap] = []  # of a survey, that could not be flown
     taken: dict[str, list[tuple[int, int]]] = {}  # by robot, the progress whose pictures are on board
     lost: list[str] = []  # drones that have fallen silent in the air, and have not answered since
+    submitted: int = 0  # tick; 0 if a version up to 0.5.0 has stored the task in a snapshot
 
     @property
     def state(self) -> Literal["waiting", "active", "stranded"]:

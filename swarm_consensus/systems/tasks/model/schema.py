@@ -66,3 +66,5 @@ class TaskSpec(Strict, frozen=True):
     robots: list[str] = []  # robots or groups that may do it; default: all but the base, relays and external robots
     at_s: NotNegative = 0.0  # when a simulation submits it; real robots submit every task at their first start
     data: dict[str, Any] = {}  # for your executor, such as a pallet's number; up to 200 bytes as JSON
+    # time from its submission by which it should be done; robots take it in time if they can, and also when it is late
+    due_s: Annotated[float, Meta(ge=1.0, le=10_000_000.0)] | None = None

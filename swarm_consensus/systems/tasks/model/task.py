@@ -102,6 +102,7 @@ class StoredTask(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
     robots: Annotated[tuple[Name, ...], Meta(max_length=64)] = ()
     area: SurveyArea | None = None
     data: Annotated[str, Meta(max_length=DATA)] = ""  # a JSON object
+    due_s: Size = 0  # after its submission; 0: it has no deadline
 
     def carries(self, served: int) -> bool:
         """Return whether the actions imply a load on board once a robot has served this many stops.
@@ -125,7 +126,8 @@ def pack_task(task: StoredTask) -> bytes:
     area = task.area and astuple(task.area)
     area = area[:_RELEASED_AREA] if area and task.area == SurveyArea(*area[:_RELEASED_AREA]) else area
     stops = [stop if stop.name else astuple(stop)[:-1] for stop in task.stops]
-    return msgspec.msgpack.encode([task.name, stops, task.priority, task.robots, area, *filter(None, [task.data])])
+    newer = [task.data, task.due_s] if task.due_s else filter(None, [task.data])
+    return msgspec.msgpack.encode([task.name, stops, task.priority, task.robots, area, *newer])
 
 
 def read_task(data: bytes) -> StoredTask | None:
@@ -153,5 +155,6 @@ def content_of(task: StoredTask) -> bytes:
     """Return a digest that is the same for each repetition of a submission, also after a place has been moved."""
     stops = tuple([replace(stop, x=0, y=0, z=None) if stop.name else stop for stop in task.stops])
     data = msgspec.json.encode(read_data(task.data), order="sorted").decode()
-    plain = replace(task, stops=stops, robots=tuple(sorted(task.robots)), data=data)
-    return blake2b(msgspec.msgpack.encode(plain), digest_size=CONTENT).digest()
+    plain = astuple(replace(task, stops=stops, robots=tuple(sorted(task.robots)), data=data))
+    fields = plain if task.due_s else plain[:-1]  # as in the digests that version 0.5.0 has stored
+    return blake2b(msgspec.msgpack.encode(fields), digest_size=CONTENT).digest()
