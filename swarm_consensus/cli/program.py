@@ -157,7 +157,7 @@ def _picture_size(text: str) -> tuple[int, int]:
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
-        "a level of Open-RMF's building.yaml with its places, doors and lanes, "
+        "a level of Open-RMF's building.yaml with its places, doors and lanes (alone, or over a Nav2 map), "
         "GeoJSON, KML, KMZ, GML, a shapefile (.shp or .zip), or a geofence of QGroundControl or Mission Planner. "
         "The surveys and corridor scans of a QGroundControl plan become tasks for drones, with the plan's speed, "
         "camera and terrain. A Nav2 dock file becomes the section places."
@@ -184,6 +184,16 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--speed-base", type=float, metavar="B", help="a cell's limit is B + K * value (default: 100)")
     parser.add_argument("--speed-multiplier", type=float, metavar="K", help="see --speed-base (default: -1)")
     parser.add_argument("--route-graph", metavar="FILE", help="GeoJSON file of a Nav2 route graph")
+    parser.add_argument("--building", metavar="FILE", help="building.yaml with places, doors and lanes for a Nav2 map")
+    parser.add_argument("--layer", metavar="NAME", help="its layer that shows the map (default: found by its image)")
+    parser.add_argument(
+        "--reference-points",
+        type=float,
+        nargs=4,
+        action="append",
+        metavar=("RMF_X", "RMF_Y", "X", "Y"),
+        help="a point of the building and the same point on the map, m; three or more replace the layer",
+    )
     parser.add_argument("--level", metavar="NAME", help="level of a building (default: its reference level)")
     parser.add_argument("--graph", type=whole(0), metavar="N", help="graph_idx of its lanes (default: the lowest)")
     parser.add_argument(
@@ -387,6 +397,7 @@ def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:
 
 def _import(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.maps.dock_files import docks_in, imported_places  # noqa: PLC0415
+    from swarm_consensus.scenario.maps.outlines import MapWarning  # noqa: PLC0415
     from swarm_consensus.scenario.maps.worlds import imported, origin_at  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import parse  # noqa: PLC0415
 
@@ -399,11 +410,13 @@ def _import(args: argparse.Namespace) -> int:
     if (docks := docks_in(Path(args.map))) is not None:
         text, notes = imported_places(Path(args.map), docks)
     else:
-        names = "speed_mask speed_type speed_base speed_multiplier route_graph level graph lane_width_m"
+        names = "speed_mask speed_type speed_base speed_multiplier route_graph building layer level graph lane_width_m"
         keys = {name: value for name in names.split() if (value := getattr(args, name)) is not None}
+        if pairs := args.reference_points:
+            keys["reference_points_m"] = {"rmf": [each[:2] for each in pairs], "robot": [each[2:] for each in pairs]}
         text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath, **keys)
         parse(text, args.map)
-    sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
+    sys.stderr.writelines(f"swarm: {'warning' if isinstance(note, MapWarning) else 'note'}: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)
     else:

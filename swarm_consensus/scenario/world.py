@@ -81,6 +81,13 @@ class TerrainGrid(Strict, frozen=True):
     error_m: NotNegative = 0.0  # by how much the true ground may be higher
 
 
+class ReferencePoints(Strict, frozen=True):
+    """Three or more points in both frames, as in `reference_coordinates` of an Open-RMF fleet adapter."""
+
+    rmf: list[tuple[Number, Number]]  # [x, y] in the coordinates of Open-RMF's navigation graphs, m
+    robot: list[tuple[Number, Number]]  # the same points in the frame of the Nav2 map, m
+
+
 class MapFile(Strict, frozen=True):
     """A map that gives the world its geofence, obstacles, zones, places, origin and floor plan."""
 
@@ -97,6 +104,9 @@ class MapFile(Strict, frozen=True):
     level: str = ""  # the level of an Open-RMF building; default: its reference level
     graph: Commits | None = None  # `graph_idx` of the building's lanes that apply; default: the level's lowest
     lane_width_m: Annotated[float, Meta(ge=0.2, le=100.0)] = 3.0  # greatest width of the zone of a lane or an edge
+    building: str = ""  # Open-RMF's building.yaml, which adds its places, doors and lanes to a Nav2 map
+    layer: str = ""  # the building's layer that shows the Nav2 map; default: that with its image, or the only one
+    reference_points_m: ReferencePoints | None = None  # places the building on the Nav2 map, instead of a layer
 
 
 class IncludedMap(Strict, frozen=True):
@@ -106,6 +116,8 @@ class IncludedMap(Strict, frozen=True):
     digest: str  # hash of the geometry, which robots compare
     obstacles: tuple[Commits, Commits]  # index of the map's first obstacle, and of the first one after its last
     notes: list[str] = []  # what was left out of the map, or assumed
+    warnings: list[str] = []  # what to repair in the map before real robots use it
+    building: str = ""  # the file of `map.building`, relative to `floor_plan`; no robot reads it
 
 
 def is_temporary(obstacle: Obstacle) -> bool:

@@ -40,6 +40,12 @@ _REPAIR = "list the robot without 'added', and restart all robots with that worl
 def deployment_warnings(scenario: Scenario) -> Iterator[str]:
     """Yield what is valid in a simulation, but probably not meant for real robots."""
     yield from (*placeholders(scenario), *speed_warnings(scenario), *[mission_summary(scenario)] * gathers(scenario))
+    yield from map_warnings(scenario)
+
+
+def map_warnings(scenario: Scenario) -> list[str]:
+    """Return what the reader of the world's map has asked the user to repair."""
+    return [f"map: {warning}" for warning in scenario.included_map.warnings] if scenario.included_map else []
 
 
 def placeholders(scenario: Scenario) -> Iterator[str]:

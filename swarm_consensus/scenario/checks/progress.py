@@ -23,6 +23,7 @@ from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.arrivals import link_warnings
 from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.scenario.checks.emulation import unemulated_warnings
+from swarm_consensus.scenario.checks.fleet import map_warnings
 from swarm_consensus.scenario.checks.laws import law_warnings
 from swarm_consensus.scenario.checks.paths import (
     ObstacleIndex,
@@ -246,7 +247,7 @@ def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) 
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
     found = chain(found, speed_warnings(scenario), open_space_warnings(scenario), dead_spot_warnings(scenario))
     found = chain(found, unemulated_warnings(scenario), law_warnings(scenario))
-    warnings = [*islice(chain(_size_warnings(scenario), found), PROBLEMS + 1)]
+    warnings = [*islice(chain(map_warnings(scenario), _size_warnings(scenario), found), PROBLEMS + 1)]
     if len(warnings) > PROBLEMS:
         warnings[-1] = f"there are more warnings than the limit of {PROBLEMS} listed"
     return [f"{source}: {warning}" for warning in warnings]

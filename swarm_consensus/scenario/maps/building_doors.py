@@ -10,14 +10,50 @@ import shapely
 
 from swarm_consensus.scenario.maps.building_levels import BuildingLevel, parameter
 from swarm_consensus.scenario.maps.entries import MapEntry
+from swarm_consensus.scenario.maps.outlines import GRID, polygons_of
 
 _HALF = 0.02  # m, half the thickness of a leaf, which is 0.03 m in Open-RMF's simulation
 _STEP = math.radians(30.0)  # of a swing, per side of its polygon
 _NARROWEST = 0.1  # m
+_SILL = 0.2  # m on each side of a door, over which a map must have a passage
 
 
-def door_shapes(door: MapEntry, level: BuildingLevel, walls: shapely.Geometry) -> list[shapely.Polygon]:
-    """Return a convex polygon around a door's motion, and then its open leaves, unless `walls` hide them; m."""
+class MappedFloor:
+    """The free cells of a map, on which a building lies with an `error`, m."""
+
+    def __init__(self, areas: Sequence[shapely.Polygon], error: float) -> None:
+        self.shape = shapely.MultiPolygon(areas)
+        self.edge = self.shape.boundary
+        self.error = error
+        shapely.prepare([self.shape, self.edge])
+
+    def has_passage(self, opening: shapely.LineString) -> bool:
+        """Return whether free cells lead through a door. They do not if it was closed while the map was made."""
+        sides = [opening.offset_curve(side * (_SILL + self.error)) for side in (1.0, -1.0)]
+        parts = polygons_of(self.shape.intersection(shapely.MultiLineString(sides).convex_hull))
+        return any(shapely.dwithin(part, sides, GRID).all() for part in parts)
+
+    def to_jamb(self, hinge: complex) -> complex:
+        """Return the step from a hinge that the error has put on free cells to the wall that holds it; else zero."""
+        point = shapely.Point(hinge.real, hinge.imag)
+        if not (self.shape.contains(point) and self.edge.dwithin(point, self.error)):
+            return 0j
+        return complex(*shapely.shortest_line(self.edge, point).coords[0]) - hinge
+
+
+def is_fixed(door: MapEntry) -> bool:
+    """Return whether a door has no drive. Open-RMF simulates it as a closed leaf that never moves."""
+    return parameter(door[2], "plugin").text() == "none"
+
+
+def door_shapes(
+    door: MapEntry, level: BuildingLevel, walls: shapely.Geometry, floor: MappedFloor | None
+) -> list[shapely.Polygon]:
+    """Return a convex polygon around a door's motion, and then its open leaves, unless `walls` hide them; m.
+
+    Where a mapped `floor` leads through the door, only the first polygon keeps robots from the closed leaves, so it
+    grows by the floor's error.
+    """
     start, end = (complex(*point) for point in level.ends(door))
     if abs(end - start) < _NARROWEST:
         door.refuse(f"must join two vertices that are at least {_NARROWEST:g} m apart")
@@ -39,12 +75,14 @@ def door_shapes(door: MapEntry, level: BuildingLevel, walls: shapely.Geometry) -
             sides = max(math.ceil(abs(angle) / _STEP), 1)
             reach = 1.0 / math.cos(0.5 * angle / sides)  # each side is a tangent of the arc
             swept += [tip, *(hinge + leaf * cmath.rect(reach, (side + 0.5) * angle / sides) for side in range(sides))]
-        if not walls.covers(shape := _around([hinge, tip])):
+        if not walls.covers(_around([hinge, tip])):
             swept.append(tip)
-            opened.append(shape)
-    return [_around(swept), *opened]
+            step = 0j if floor is None else floor.to_jamb(hinge)
+            opened.append(_around([hinge + step, tip + step]))
+    error = floor.error if floor is not None and floor.has_passage(shapely.LineString(level.ends(door))) else 0.0
+    return [_around(swept, _HALF + error), *opened]
 
 
-def _around(points: Sequence[complex]) -> shapely.Polygon:
+def _around(points: Sequence[complex], margin: float = _HALF) -> shapely.Polygon:
     hull = shapely.MultiPoint([(point.real, point.imag) for point in points]).convex_hull
-    return hull.buffer(_HALF, cap_style="square", join_style="mitre", mitre_limit=1.5).simplify(0.1 * _HALF)
+    return hull.buffer(margin, cap_style="square", join_style="mitre", mitre_limit=1.5).simplify(0.1 * _HALF)

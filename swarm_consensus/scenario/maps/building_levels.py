@@ -8,6 +8,7 @@ from __future__ import annotations
 import cmath
 from itertools import combinations
 from statistics import fmean
+from typing import NamedTuple
 
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.maps.entries import MapEntry
@@ -17,6 +18,25 @@ from swarm_consensus.scenario.syntax.form import spell
 
 _FIDUCIALS = 100  # of a level; all their pairs are compared
 _APART = 1e-6  # pixels between two points that differ
+
+
+class Similarity(NamedTuple):
+    """A rotation, a scaling and a translation of the plane."""
+
+    factor: complex = 1.0
+    offset: complex = 0.0
+
+    def __call__(self, point: complex) -> complex:
+        return self.factor * point + self.offset
+
+    def then(self, other: Similarity) -> Similarity:
+        return Similarity(other.factor * self.factor, other(self.offset))
+
+    def inverse(self) -> Similarity:
+        return Similarity(1.0 / self.factor, -self.offset / self.factor)
+
+
+_UNMOVED = Similarity()
 
 
 def parameter(parameters: MapEntry, name: str) -> MapEntry:
@@ -36,28 +56,35 @@ def level_name(building: MapEntry, given: MapEntry) -> str:
 
 
 class BuildingLevel:
-    """Converts the points of the level `name` into metres. Invalid entries raise `InputError`."""
+    """Converts the points of the level `name` into metres in the world frame. Invalid entries raise `InputError`.
 
-    def __init__(self, building: MapEntry, name: str) -> None:
+    `frame` leads from the building's coordinates to the world frame.
+    """
+
+    def __init__(self, building: MapEntry, name: str, frame: Similarity = _UNMOVED) -> None:
         system = building["coordinate_system"]
         if system.text() in ("wgs84", "web_mercator"):
             system.refuse("which is not supported; draw the building in reference_image or cartesian_meters")
         self.entry = building["levels"][name]
         self.vertices = self.entry["vertices"].members()
-        self._is_image = system.choice("reference_image", "cartesian_meters") == "reference_image"
-        self._factor = 1.0 + 0j
-        self._offset = 0j
+        self.is_image = system.choice("reference_image", "cartesian_meters") == "reference_image"
+        self.frame = frame
+        self.drawing = _UNMOVED  # from the level's pixels, with y negated, to the building's coordinates
         reference = level_name(building, building["reference_level_name"])
-        if self._is_image and name == reference:
-            self._factor = complex(self._measured_scale())
-        elif self._is_image:
+        if self.is_image and name == reference:
+            self.drawing = Similarity(self._measured_scale())
+        elif self.is_image:
             self._align(BuildingLevel(building, reference), reference)
 
+    @property
+    def layers(self) -> dict[str, MapEntry]:
+        return self.entry["layers"].by_name()
+
     def _drawn(self, x: MapEntry, y: MapEntry) -> complex:
-        return complex(x.number(), -y.number() if self._is_image else y.number())
+        return complex(x.number(), -y.number() if self.is_image else y.number())
 
     def point(self, x: MapEntry, y: MapEntry) -> Place:
-        point = self._factor * self._drawn(x, y) + self._offset
+        point = self.frame(self.drawing(self._drawn(x, y)))
         if abs(point) > LARGEST:
             x.refuse(f"which is over {LARGEST:,.0f} m from the origin; check the measurements")
         return round(point.real, 3), round(point.imag, 3)
@@ -99,5 +126,6 @@ class BuildingLevel:
             self.entry["fiducials"].refuse(f"must share two or more names with level {spell(name)}, at distinct points")
         ratios = [own / other for own, other in steps]
         turn = cmath.phase(sum(ratio / abs(ratio) for ratio in ratios))
-        self._factor = reference._factor / cmath.rect(fmean(map(abs, ratios)), turn)
-        self._offset = sum(reference._factor * other - self._factor * own for own, other in pairs) / len(pairs)
+        factor = reference.drawing.factor / cmath.rect(fmean(map(abs, ratios)), turn)
+        offset = sum(reference.drawing(other) - factor * own for own, other in pairs) / len(pairs)
+        self.drawing = Similarity(factor, offset)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, TypeGuard
 
@@ -28,20 +28,49 @@ def docks_in(path: Path) -> Mapping[Any, Any] | None:
     Those of a parameter file also have the parameters of their plugin.
     """
     content = _content_of(path)
-    server = content.get("docking_server")
-    if isinstance(server, dict) and isinstance(parameters := server.get("ros__parameters"), dict):
-        return _served_docks(path, parameters)
-    docks = content.get("docks") if "image" not in content else None
-    return docks if isinstance(docks, dict) else None
+    if servers := [*_servers(content)]:
+        found = [docks for parameters in servers if (docks := _served_docks(path, parameters))]
+        if not found:
+            repair = "import the dock file that your launch file passes as dock_database, or list the docks here"
+            raise InputError([f"{path}: its docking_server has neither docks nor a dock_database; {repair}"])
+        if any(docks != found[0] for docks in found):
+            raise InputError([f"{path}: has docking servers with different docks; import a copy with only one of them"])
+        return found[0]
+    listed = content.get("docks") if "image" not in content else None
+    return listed if isinstance(listed, dict) else None
+
+
+def _servers(content: Mapping[Any, Any]) -> Iterator[Mapping[Any, Any]]:
+    """Yield the parameters of each docking server, in any namespace and under any name."""
+    for key, value in content.items():
+        if not isinstance(value, dict):
+            continue
+        if not isinstance(parameters := value.get("ros__parameters"), dict):
+            yield from _servers(value)
+        elif str(key).endswith("docking_server") or "dock_plugins" in parameters:
+            yield _nested(parameters)
+
+
+def _nested(parameters: Mapping[Any, Any]) -> dict[Any, Any]:
+    """Return parameters with each ``a.b: value`` as ``a: {b: value}``, which means the same to ROS."""
+    nested = dict(parameters)
+    for key, value in parameters.items():
+        group, _, name = str(key).partition(".")
+        if name and isinstance(members := nested.get(group, {}), dict):
+            nested[group] = members | {name: value}
+    return nested
 
 
 def _content_of(path: Path) -> dict[Any, Any]:
     if path.suffix.lower() not in (".yaml", ".yml") or not path.is_file():
         return {}
+    text = ""
     try:
-        content = read(read_text(path), str(path))[0]
-    except InputError:  # the reader of maps explains it
-        return {}
+        content = read(text := read_text(path), str(path))[0]
+    except InputError:
+        if "dock_plugins" in text:
+            raise
+        return {}  # the reader of maps explains it
     return content if isinstance(content, dict) else {}
 
 

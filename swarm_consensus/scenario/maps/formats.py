@@ -40,6 +40,8 @@ _CORNER_LISTS = ("coordinates", "posList", "pos")
 _OUTLINES = ("LinearRing", "LineString", "Point")  # elements that hold one of those
 _MEMBERS = ("Placemark", "featureMember", "member")  # elements that hold one shape with its properties
 _LEVELS = re.compile(r"""^["']?levels["']?[ \t]*:""", re.MULTILINE)  # identifies a building of Open-RMF
+_PARAMETERS = re.compile(r"^[ \t]+ros__parameters[ \t]*:", re.MULTILINE)
+_IMAGE = re.compile(r"^image[ \t]*:", re.MULTILINE)
 _GML = "http://www.opengis.net/gml"
 _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
@@ -274,6 +276,14 @@ def read_mask(path: Path, option: str) -> dict[str, Any]:
     return content
 
 
+def read_building(path: Path) -> MapEntry:
+    """Return a building of Open-RMF; else raise `InputError`."""
+    content = read_map(path)
+    if not isinstance(content, MapEntry):
+        raise InputError([f"--building {path}: has no levels, must be a building.yaml of Open-RMF"])
+    return content
+
+
 def read_route_graph(path: Path) -> MapEntry:
     """Return a route graph, which is in metres whatever system it names; else raise `InputError`."""
     with path.open("rb") as stream:
@@ -310,6 +320,9 @@ def read_map(path: Path) -> Features | MapEntry | dict[str, Any]:
         return read_waypoints(text, path)
     if POINT_LIST.match(head):
         return read_points(text, path)
+    if _PARAMETERS.search(text) and not _IMAGE.search(text):
+        repair = "name the YAML file beside the map's image; `swarm import` makes places of a docking_server's docks"
+        raise InputError([f"{path}: is a parameter file of ROS, not a map; {repair}"])
     return _building(text, path) or _structured(_parsed(text, path, is_json=head.startswith("{")), path)
 
 

@@ -6,6 +6,7 @@ import math
 import warnings
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated, Any, Literal, NamedTuple
 
@@ -51,12 +52,22 @@ class _Plan(msgspec.Struct):
     mode: Literal["trinary", "scale", "raw"] = "trinary"
 
 
+class MapImage(NamedTuple):
+    """The place of a map's image. The point at a column and a row lies at ``(column - 1j * row) * step + corner``."""
+
+    name: str
+    size: tuple[int, int]  # columns and rows
+    step: complex  # m, to the next column
+    corner: complex  # m, the upper left one
+
+
 class Cells(NamedTuple):
     """The free cells of a map, or the forbidden cells of a mask."""
 
     areas: list[shapely.Polygon]  # m, connected areas, largest first
     frame: shapely.Polygon  # m, the extent of the image
     notes: list[str]
+    image: MapImage
 
 
 class ValueGrid(NamedTuple):
@@ -93,7 +104,18 @@ def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -
     frame, *areas = shapely.transform(shapes, lambda pixel: (pixel - (0, height)) @ axes + origin)
     notes = [f"{plan.image}: {pixels:,} pixels {note}" for note, pixels in doubtful.items() if pixels]
     notes += [f"{path.name}: {note}" for note in _ambiguities(plan, math.hypot(width, height) * plan.resolution)]
-    return Cells(sorted(areas, key=lambda area: -area.area), frame, notes)
+    placed = MapImage(plan.image, image.size, complex(*axes[0]), complex(*(origin - height * axes[1])))
+    return Cells(sorted(areas, key=lambda area: -area.area), frame, notes, placed)
+
+
+def image_size(file: Path) -> tuple[int, int] | None:
+    """Return the columns and rows of an image; None if it cannot be read."""
+    with suppress(OSError, ValueError, SyntaxError, Image.DecompressionBombError), warnings.catch_warnings():
+        warnings.simplefilter("ignore", Image.DecompressionBombWarning)  # only the header is read
+        if file.is_file():
+            with Image.open(file, formats=_FORMATS) as image:
+                return image.size
+    return None
 
 
 def _ambiguities(plan: _Plan, diagonal: float) -> Iterator[str]:

@@ -14,9 +14,16 @@ from swarm_consensus.scenario.vehicles import Origin
 GRID = 0.001  # m, precision of the coordinates in a world file
 NARROW = 0.8  # m, least width of an area in which a rover can start
 _SPECK = 1e-6  # m²
+_COMPARED = 100  # points whose room is measured
 _SUGGESTED = 3  # areas for which a note gives --inside
 
 Place = tuple[float, float]  # x and y, m
+
+
+class MapWarning(str):
+    """A note on a map that the user must act on before real robots run. Every command that checks a world shows it."""
+
+    __slots__ = ()
 
 
 class Barrier(NamedTuple):
@@ -41,7 +48,7 @@ class Outline(NamedTuple):
 
     fence: shapely.Polygon  # m
     barriers: Sequence[Barrier]
-    notes: Sequence[str]  # warnings for the user
+    notes: Sequence[str]  # what was left out or assumed
     inside: Place | None = None  # a point near which the robots start
     origin: Origin | None = None  # geographic position of the world origin
     fields: Sequence[FieldOutline] = ()
@@ -84,6 +91,17 @@ def chosen(parts: Sequence[shapely.Polygon], inside: Place | None) -> tuple[shap
     """Return the part at or nearest to a point, or else the first one; and the other parts."""
     index = 0 if inside is None else int(np.argmin(shapely.distance(parts, shapely.Point(inside))))
     return parts[index], [*parts[:index], *parts[index + 1 :]]
+
+
+def busiest(parts: Sequence[shapely.Polygon], points: Sequence[Place]) -> Place | None:
+    """Return the point with the most room in the part that contains the most points; None if no part contains any."""
+    spots = shapely.points(np.reshape(points, (-1, 2)))
+    owners, members = shapely.STRtree(spots).query(np.array(parts, dtype=object), "contains")
+    if not len(owners):
+        return None
+    owner = int(np.bincount(owners).argmax())
+    members = np.sort(members[owners == owner])[:_COMPARED]
+    return points[int(members[shapely.distance(parts[owner].boundary, spots[members]).argmax()])]
 
 
 def widest(area: shapely.Polygon) -> tuple[Place, float]:

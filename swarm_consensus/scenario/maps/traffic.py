@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -45,6 +46,17 @@ class MapTraffic:
     @property
     def notes(self) -> list[str]:
         return [f"{note} ({count:,})" for note, count in self.counts.items() if count]
+
+    @property
+    def points(self) -> list[Place]:
+        """Return the places and the ends of the lanes."""
+        ends = [end for lane in self.lanes for end in (lane.start, lane.end)]
+        return [*dict.fromkeys([*((place.at_m[0], place.at_m[1]) for place in self.places), *ends])]
+
+    def crossed(self, lines: Mapping[str, shapely.Geometry]) -> list[str]:
+        """Return the names of the lines that a lane crosses."""
+        lanes = shapely.STRtree([shapely.LineString([lane.start, lane.end]) for lane in self.lanes])
+        return [name for name, line in lines.items() if len(lanes.query(line, "intersects"))]
 
 
 class UniqueNames:

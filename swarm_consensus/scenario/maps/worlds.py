@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +19,7 @@ from swarm_consensus.scenario import Expect, MapFile, Obstacle, Radio, Robot, Sc
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.limits import CORNERS, OBSTACLES, PROBLEMS
 from swarm_consensus.scenario.maps import plan_terrain, surveys
+from swarm_consensus.scenario.maps.building_overlay import overlaid
 from swarm_consensus.scenario.maps.buildings import building_site
 from swarm_consensus.scenario.maps.drones import Drones
 from swarm_consensus.scenario.maps.entries import MapEntry
@@ -88,7 +90,7 @@ def imported(
     swath
         Makes survey tasks of the map's polygons, with lanes of this width, m. It replaces the spacing of a plan.
     **keys
-        Further keys of a world's section ``map``, such as ``speed_mask``, ``route_graph`` and ``level``.
+        Further keys of a world's section ``map``, such as ``speed_mask``, ``building`` and ``level``.
 
     Raises
     ------
@@ -100,7 +102,8 @@ def imported(
         raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
     if found := [each.partition(" ") for each in problems({"file": "", **keys}, inspect.type_info(MapFile), "")]:
         raise InputError(f"{_option(key)} {rest}" for key, _, rest in found)
-    spec = MapFile(str(path), inside, tolerance_m=tolerance, keep_out=[*map(str, keep_out)], **keys)
+    spec = msgspec.convert({"file": str(path), **keys}, MapFile)
+    spec = msgspec.structs.replace(spec, inside_m=inside, tolerance_m=tolerance, keep_out=[*map(str, keep_out)])
     site, traffic = _site(spec, origin, swath, is_import=True)
     if site.unflyable:
         raise InputError(f"{path}: {problem}" for problem in site.unflyable[:PROBLEMS])
@@ -151,7 +154,7 @@ def imported(
 
 def _option(key: str) -> str:
     """Return the option of ``swarm import`` for a key of ``map``."""
-    return "--" + key.removesuffix("_m").replace("_", "-")
+    return "--" + key.partition(".")[0].removesuffix("_m").replace("_", "-")
 
 
 def _clear_of(zones: Sequence[shapely.Polygon], area: shapely.Polygon) -> shapely.Polygon:
@@ -250,7 +253,8 @@ def _site(
     else:
         free = read_cells(content, path)
         masks = [read_cells(read_mask(mask, "--keep-out"), mask, keep_out=True) for mask in map(Path, spec.keep_out)]
-        site = floor_plan(free, masks, path, spec.tolerance_m, spec.inside_m)
+        plan = partial(floor_plan, free, masks, path, spec.tolerance_m)
+        site = overlaid(free, plan, spec, traffic) if spec.building else plan(spec.inside_m)
     if spec.route_graph:
         add_route_graph(read_route_graph(Path(spec.route_graph)), traffic, places=True)
     return site, traffic
@@ -258,12 +262,14 @@ def _site(
 
 def _check_keys(spec: MapFile, content: Features | MapEntry | dict[str, Any]) -> None:
     """Raise `InputError` for a key that would have no effect on this map, or the wrong one."""
-    is_building, default = isinstance(content, MapEntry), MapFile(spec.file)
+    is_building, default = isinstance(content, MapEntry) or spec.building, MapFile(spec.file)
     has_lanes = is_building or spec.route_graph or (isinstance(content, Features) and content.graph)
-    kind = "a building of Open-RMF" if is_building else "a map in degrees"
+    kind = "a building of Open-RMF" if isinstance(content, MapEntry) else "a map in degrees"
     for keys, applies, why in (
-        ("keep_out", isinstance(content, dict), f"is for Nav2 maps, and this is {kind}"),
+        ("keep_out building", isinstance(content, dict), f"is for Nav2 maps, and this is {kind}"),
         ("level graph", is_building, "is for buildings of Open-RMF, and this is another kind of map; remove it"),
+        ("layer reference_points_m", spec.building, "places a building on a Nav2 map; remove it, or pass --building"),
+        ("layer", spec.reference_points_m is None, "and --reference-points both place the building; remove one"),
         ("lane_width_m", has_lanes, "is given, but the map has no lanes; remove it, or pass --route-graph"),
         ("speed_type speed_base speed_multiplier", spec.speed_mask, "is given without a mask; pass --speed-mask"),
     ):

@@ -19,10 +19,12 @@ from msgspec import inspect
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import MapFile, Origin, Scenario
 from swarm_consensus.scenario.limits import read_text
+from swarm_consensus.scenario.maps.outlines import MapWarning
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.syntax.text import read, write
 
 FLOOR_PLAN = "floor_plan.yaml"
+_BUILDING = "floor_plan.building.yaml"
 _KEYS = {key.removesuffix("_m").replace("_", "-"): f"map.{key}" for key in MapFile.__struct_fields__}
 _KEYS["origin"] = "origin"
 _OPTION = re.compile(rf"(pass )?--({'|'.join(_KEYS)})(?: ([-+.\de]+|X) ([-+.\de]+|Y)\b| LAT LON)?")
@@ -58,7 +60,10 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
             content = content | {key: content.get(key, []) + entries}
     if isinstance(own, list):  # they come first, so that messages count them as the file does
         included = {"file": spec.file, "digest": digest, "obstacles": [len(own), len(own) + len(walls)]}
-        content = content | {"obstacles": own + walls, "included_map": included | {"notes": [*map(_in_keys, notes)]}}
+        included["notes"] = [_in_keys(note) for note in notes if not isinstance(note, MapWarning)]
+        included["warnings"] = [_in_keys(note) for note in notes if isinstance(note, MapWarning)]
+        included["building"] = located.building and os.path.abspath(located.building)
+        content = content | {"obstacles": own + walls, "included_map": included}
     return sections | content
 
 
@@ -77,6 +82,7 @@ def _located(spec: MapFile, folder: Path) -> MapFile:
         keep_out=[path_of(f"keep_out[{index}]", name) for index, name in enumerate(spec.keep_out)],
         speed_mask=spec.speed_mask and path_of("speed_mask", spec.speed_mask),
         route_graph=spec.route_graph and path_of("route_graph", spec.route_graph),
+        building=spec.building and path_of("building", spec.building),
     )
     if missing:
         raise InputError(missing)
@@ -84,16 +90,20 @@ def _located(spec: MapFile, folder: Path) -> MapFile:
 
 
 def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
-    """Return a world that finds its map's image beside it, and the files to put there, if they can be read."""
-    if scenario.included_map is not None and scenario.floor_plan:
-        with suppress(InputError, OSError, LookupError, TypeError):  # a robot's copy of the world has no image
-            path = Path(scenario.floor_plan)
-            keys = read(read_text(path), "")[0]
-            image = path.parent / keys["image"]
-            name = f"floor_plan{image.suffix.lower()}"
-            files = {name: image.read_bytes(), FLOOR_PLAN: write(keys | {"image": name}).encode()}
-            return msgspec.structs.replace(scenario, floor_plan=FLOOR_PLAN), files
-    return scenario, {}
+    """Return a world that finds its map's image and building beside it, and those of the files that can be read."""
+    included, path, files = scenario.included_map, Path(scenario.floor_plan), dict[str, bytes]()
+    if included is None or not scenario.floor_plan:
+        return scenario, files
+    with suppress(InputError, OSError, LookupError, TypeError):  # a robot's copy of the world has no image
+        keys = read(read_text(path), "")[0]
+        image = path.parent / keys["image"]
+        name = f"floor_plan{image.suffix.lower()}"
+        files |= {name: image.read_bytes(), FLOOR_PLAN: write(keys | {"image": name}).encode()}
+        scenario = msgspec.structs.replace(scenario, floor_plan=FLOOR_PLAN)
+        if included.building:
+            files[_BUILDING] = (path.parent / included.building).read_bytes()
+            included = msgspec.structs.replace(included, building=_BUILDING)
+    return msgspec.structs.replace(scenario, included_map=included), files
 
 
 def missing_file(key: str, name: str, path: Path) -> str:

@@ -21,9 +21,11 @@ from swarm_consensus import Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.fleet import deployment_warnings
+from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.maps.worlds import imported
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.reading.inclusion import with_map
+from swarm_consensus.scenario.reading.inclusion import with_floor_plan, with_map
 from swarm_consensus.scenario.reading.loading import dump, parse
 
 # Two rooms of 10 by 10 m, at 0.1 m per pixel: the mean of 0.09 and 0.11. The drawing of `upper` is twice as large,
@@ -149,6 +151,45 @@ def test_a_door_that_slides_into_the_wall_covers_only_its_opening(tmp_path) -> N
     assert shape(house(tmp_path, "hinged", "double_sliding").zones[0]).bounds == (9.98, -6.02, 10.02, -3.98)
 
 
+def test_doors_that_never_move_are_walls_and_need_no_name(tmp_path) -> None:
+    fixed = "{name: [1, 'null'], plugin: [1, none]}"
+    site = house(tmp_path, "[[5, 6, {name: [1, gate], type: [1, hinged]}]]", f"[[5, 6, {fixed}], [0, 3, {fixed}]]")
+    assert [zone for zone in site.zones if zone.door] == []
+    solid = shape(*(each for each in site.obstacles if not each.keep_out))
+    assert solid.covers(shapely.box(9.95, -10, 10.05, 0))
+    assert "a lane crosses it" not in notes(site)
+
+
+def test_a_lane_through_a_door_that_never_moves_is_named(tmp_path) -> None:
+    site = house(tmp_path, "hinged]}]]\n    lanes:", "hinged], plugin: [1, none]}]]\n    lanes:\n      - [0, 2, {}]")
+    assert "levels.ground.doors[0], 'gate', never opens, but a lane crosses it" in notes(site)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "warning"),
+    [
+        ("walls:", "unknown:", "the level has no walls"),
+        ("models:", "layers: {lidar: {filename: scan.png}}\n    models:", "the layers ['lidar'] are not used"),
+    ],
+)
+def test_a_building_without_walls_or_with_an_unused_layer_gets_a_warning(tmp_path, capsys, old, new, warning) -> None:
+    assert house(tmp_path).included_map.warnings == []
+    site = house(tmp_path, old, new)
+    for found in (progress_warnings(site, "site"), deployment_warnings(site)):
+        assert any(f"map: {warning}" in each and "set map.building" in each for each in found)
+    assert main(["import", str(tmp_path / "house.yaml")]) == 0
+    assert f"swarm: warning: {warning}" in capsys.readouterr().err
+
+
+def test_without_a_floor_the_example_robots_start_among_the_places(tmp_path) -> None:
+    level = {"vertices": [[0, 0], [3, 0], [3, 3], [0, 3], [1, 1, 0, "desk"], [20, 20]]}
+    level["walls"] = [[corner, (corner + 1) % 4] for corner in range(4)]
+    building = {"coordinate_system": "cartesian_meters", "levels": {"a": level}}
+    (path := tmp_path / "b.yaml").write_text(yaml.safe_dump(building))
+    (robot,) = parse(imported(path, 0.1)[0], "").robots
+    assert robot.position_m == pytest.approx([1.5, 1.5], abs=0.1)
+
+
 def test_chargers_are_docks_in_a_world_with_a_battery(tmp_path) -> None:
     battery = {"capacity_j": 1e5}
     assert [
@@ -199,6 +240,17 @@ def test_copies_of_the_world_need_no_map(tmp_path) -> None:
         assert (copy.zones, copy.places, copy.docks) == (site.zones, site.places, site.docks)
 
 
+def test_a_building_that_release_0_5_0_has_stored_opens_for_robots(tmp_path) -> None:
+    """Its map has no warnings, and its door stays a door, whatever the building's file says today."""
+    included = {"file": "house.yaml", "digest": "8c1f3a7be0d24956", "obstacles": [0, 0], "notes": ["a note"]}
+    door = {"name": "null", "polygon_m": [[5, -6], [5.1, -6], [5.1, -4], [5, -4]], "door": True}
+    stored = WORLD | {"bounds_m": [[0, -10], [20, 0]], "included_map": included, "zones": [door]}
+    (tmp_path / "world.yaml").write_text(json.dumps(stored))
+    (tmp_path / "fleet.json").touch()
+    site = load(tmp_path / "world.yaml", moves=True)
+    assert (site.zones[0].door, site.included_map.warnings, with_floor_plan(site)[1]) == (True, [], {})
+
+
 def test_a_zone_may_be_given_in_degrees() -> None:
     corners = [{"latitude_deg": north, "longitude_deg": east} for north, east in ((0, 0), (0, 0.001), (0.001, 0))]
     zones = [{"name": "slow", "polygon_m": corners, "speed_m_s": 0.2}]
@@ -229,6 +281,55 @@ def test_a_zone_may_be_given_in_degrees() -> None:
 def test_a_building_that_cannot_be_read_is_refused(tmp_path, old, new, keys, message) -> None:
     with pytest.raises(InputError, match=re.escape(message)):
         house(tmp_path, old, new, keys)
+
+
+def junction(folder: Path, bay: tuple[float, float], spur: dict, mutex_at: int | None = None, more=()) -> dict:
+    """Return the zones and notes of a corridor 2 m wide along the x axis, from whose origin a lane leads to a `bay`."""
+    vertices = [[*at, 0, "", {}] for at in [(-6, 0), (0, 0), (6, 0), bay, (-7, 1), (7, 1), (7, -6), (-7, -6), (0, 0.9)]]
+    if mutex_at is not None:
+        vertices[mutex_at][4] = MUTEX
+    lanes = [[0, 1, TWO_WAY], [1, 2, TWO_WAY], [1, 3, spur], *more]
+    level = {"vertices": vertices, "lanes": lanes, "floors": [{"vertices": [4, 5, 6, 7]}]}
+    building = {"coordinate_system": "cartesian_meters", "levels": {"a": level}}
+    (folder / "b.yaml").write_text(yaml.safe_dump(json.loads(json.dumps(building))))
+    content = with_map({}, "b.yaml", folder)
+    zones = [each | {"shape": shapely.Polygon(each["polygon_m"])} for each in content["zones"]]
+    return {"zones": zones, "notes": "\n".join(content["included_map"]["notes"])}
+
+
+TWO_WAY = {"bidirectional": [4, True]}
+MUTEX = {"mutex": [1, "bay"]}
+CORRIDOR = shapely.LineString([(-6, 0), (6, 0)])
+
+
+@pytest.mark.parametrize("bay", [(0, -2.1), (0, -1), (2, -3), (-3, -3)])
+@pytest.mark.parametrize("spur", [TWO_WAY | MUTEX, TWO_WAY], ids=["lane and vertex", "vertex"])
+def test_the_mutex_of_a_bay_leaves_room_in_the_corridor(tmp_path, bay, spur) -> None:
+    site = junction(tmp_path, bay, spur, mutex_at=3)
+    (zone,) = site["zones"]
+    assert zone["shape"].contains(shapely.Point(bay))
+    assert zone["shape"].distance(CORRIDOR) > 0.65  # 0.75 m, less the growth that joins the parts of a group
+    assert "also closes" not in site["notes"]
+
+
+def test_a_mutex_at_the_junction_applies_to_the_corridor_too(tmp_path) -> None:
+    (zone,) = junction(tmp_path, (0, -3), TWO_WAY | MUTEX, mutex_at=1)["zones"]
+    assert zone["shape"].covers(shapely.LineString([(0, 0.4), (0, -3)]))
+
+
+def test_a_mutex_group_that_crosses_other_lanes_says_so(tmp_path) -> None:
+    site = junction(tmp_path, (0, -3), TWO_WAY | MUTEX, more=[[1, 8, TWO_WAY | MUTEX]])
+    assert site["zones"][0]["shape"].covers(shapely.LineString([(0, 0.9), (0, -3)]))
+    assert "the zone 'bay' also closes lanes that do not lead into it (2)" in site["notes"]
+
+
+def test_an_oblique_one_way_lane_leaves_the_corridor_two_way_and_keeps_its_limit(tmp_path) -> None:
+    one_way, slow = junction(tmp_path, (2, -5), {"speed_limit": [3, 0.2]})["zones"]
+    assert (one_way["direction_rad"], slow["speed_m_s"]) == (pytest.approx(math.atan2(-5, 2), abs=1e-3), 0.2)
+    assert one_way["shape"].distance(CORRIDOR) > 0.75
+    assert one_way["shape"].buffer(0.002).covers(shapely.LineString([(1, -2.5), (2, -5)]))
+    assert slow["shape"].buffer(0.002).covers(shapely.LineString([(0, 0), (2, -5)]))
+    assert "direction_rad" not in slow
 
 
 def graph(nodes, edges) -> dict:

@@ -79,6 +79,22 @@ def test_three_robots_make_thirty_deliveries_through_the_doors_of_the_office() -
     assert passed >= {"coe_door", "hardware_door"}
 
 
+def test_a_robot_delivers_in_the_offices_lidar_map_with_the_places_and_doors_of_its_building(tmp_path) -> None:
+    office = SITES / "rmf" / "office"
+    (tmp_path / "scan.yaml").write_text(f"image: {office}/office_scan.png\nresolution: 0.05\norigin: [-7.5, -12.25, 0]")
+    given = {"file": str(tmp_path / "scan.yaml"), "building": str(office / "office.building.yaml"), "tolerance_m": 0.03}
+    stops = [{"place": "patrol_A1", "action": "load"}, {"place": "coe", "action": "unload"}]
+    robots = [{"name": "a", "vehicle": "turtlebot", "position_m": [-1.3, -4]}]
+    world = yaml.safe_load(OFFICE) | {"map": given, "robots": robots, "tasks": [{"name": "order", "stops": stops}]}
+    with Simulation(world | {"duration_s": 120}) as simulation:
+        notes = "\n".join(simulation.scenario.included_map.notes)
+        while not simulation.done and [row.state for row in simulation.tasks()] != ["done"]:
+            simulation.step()
+        assert [row.state for row in simulation.tasks()] == ["done"], simulation.state.status[0].text
+        assert simulation.verdict().metrics["zones"]["entries"]["coe_door"] == 1
+    assert "99 % of the building's walls" in notes
+
+
 def highest_speeds(world: dict, physics: str) -> list[dict[int, float]]:
     """Return each robot's highest true speed by the value of the mask's cell. The last one is driven at full stick."""
     cells = np.rint(100.0 * (1.0 - np.asarray(Image.open(SITES / "nav2" / "depot_speed.pgm"))[::-1] / 255.0))
