@@ -75,7 +75,7 @@ def _content_of(path: Path) -> dict[Any, Any]:
 
 
 def _served_docks(path: Path, parameters: Mapping[Any, Any]) -> Mapping[Any, Any]:
-    """Raises `InputError` if the parameters name a dock file that has no docks."""
+    """Raises `InputError` if the parameters name a dock file that has no docks, or a dock has an unknown type."""
     names, database = parameters.get("docks"), parameters.get("dock_database")
     docks = {str(name): parameters.get(str(name)) for name in names} if isinstance(names, list) else {}
     if database and isinstance(database, str):
@@ -85,6 +85,8 @@ def _served_docks(path: Path, parameters: Mapping[Any, Any]) -> Mapping[Any, Any
     plugins = parameters.get("dock_plugins")
     only = plugins[0] if isinstance(plugins, list) and len(plugins) == 1 else None
     for dock in [each for each in docks.values() if isinstance(each, dict)]:
+        if isinstance(plugins, list) and dock.get("type") and dock["type"] not in plugins:
+            raise InputError([f"{path}: a dock's type is {spell(dock['type'])}, must be one of {spell(plugins)}"])
         plugin = parameters.get(str(dock.get("type") or only))
         dock.update({"dock_direction": "forward"} | (plugin if isinstance(plugin, dict) else {}))
         if isinstance(backwards := parameters.get("dock_backwards"), bool):  # it overrides all plugins
@@ -108,6 +110,11 @@ def imported_places(path: Path, docks: Mapping[Any, Any]) -> tuple[str, tuple[st
         direction = str(dock.get("dock_direction", "forward")).lower()
         if direction not in ("forward", "backward"):
             problems.append(f"{path}: dock_direction of {name[:64]} is {spell(direction)}, must be forward or backward")
+        problems += [
+            f"{path}: {key} of {name[:64]} is {spell(dock[key])}, must be a number without quotes, in m"
+            for key in ("staging_x_offset", "docking_threshold")
+            if key in dock and not _is_number(dock[key])
+        ]
         places.append(_place(name, pose, dock, direction == "backward"))
     notes += [_DIRECTION] * any(isinstance(dock, dict) and "dock_direction" not in dock for dock in docks.values())
     if problems:

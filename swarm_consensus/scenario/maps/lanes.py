@@ -107,6 +107,7 @@ class _Aisles:
     def __init__(self, lanes: Sequence[MapLane], free: shapely.Geometry, half: float) -> None:
         self._lanes = shapely.STRtree([shapely.LineString([lane.start, lane.end]) for lane in lanes])
         self._free = free
+        self._walls = free.boundary
         self._half = half
 
     def _others(self, near: shapely.Geometry, distance: float, own: shapely.Geometry) -> list[shapely.LineString]:
@@ -130,7 +131,7 @@ class _Aisles:
         strip, start, ahead = self.around(axis), shapely.get_coordinates(axis)[0], _direction(axis)
         cuts = np.zeros(2)  # m, from the start and from the end
         for point, lanes in junctions:
-            room = min(max(self._free.boundary.distance(point), _ROOM), self._half)
+            room = min(max(self._walls.distance(point), _ROOM), self._half)
             theirs = strip.intersection(shapely.MultiLineString(lanes).buffer(room))
             along = (shapely.get_coordinates([theirs, point]) - start) @ ahead
             is_end = bool(along[-1] > 0.5 * axis.length)

@@ -42,6 +42,7 @@ TIMES = {
     "crash_s",
     "deaf_s",
     "disarmed_within_s",
+    "due_s",
     "duration_s",
     "expires_s",
     "fenced_within_s",

@@ -6,6 +6,9 @@ import cmath
 import json
 import math
 import re
+from contextlib import suppress
+from functools import reduce
+from operator import getitem
 from pathlib import Path
 
 import numpy as np
@@ -19,6 +22,7 @@ from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.inclusion import with_map
 
 # The truth, in the map's frame, m: two rooms of 6 by 6 m with a door between them, and a cabinet that is not drawn.
 CORNERS = [0j, 12 + 0j, 12 + 6j, 6j, 6 + 0j, 6 + 2.2j, 6 + 3.8j, 6 + 6j]
@@ -208,6 +212,21 @@ def test_a_building_that_does_not_fit_is_refused(tmp_path, changes, keys, messag
     Image.new("L", (9, 9)).save(tmp_path / "old.png")
     with pytest.raises(InputError, match=re.escape(message)):
         site(tmp_path, level() | changes, **keys)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("wrong", [None, "x", 0, 1e6, [[1]], {"a": 1}], ids=str)
+def test_any_wrong_value_of_a_layer_is_read_or_refused(tmp_path, wrong) -> None:
+    site(tmp_path, level())
+    layer = ("layers", "lidar")
+    paths = [("layers",), layer, ("features",), ("features", 0), ("constraints",), ("constraints", 0, "ids")]
+    paths += [(*layer, key) for key in ("filename", "transform", "features")] + [(*layer, "features", 0, "x")]
+    paths += [(*layer, "transform", key) for key in LAYER] + [("doors", 0, 0), ("walls",), ("lanes",), ("floors",)]
+    for *parents, key in paths:
+        reduce(getitem, parents, drawing := level())[key] = wrong
+        (tmp_path / "rmf.yaml").write_text(yaml.safe_dump({"levels": {"L1": drawing}}))
+        with suppress(InputError):
+            assert with_map({}, {"file": "map.yaml", "building": "rmf.yaml"}, tmp_path)["obstacles"]
 
 
 def test_the_import_takes_a_building_and_reference_points(tmp_path, capsys) -> None:

@@ -37,6 +37,8 @@ def test_docks_are_found_in_any_namespace(tmp_path, capsys, server) -> None:
         (f"docking_server: {{ros__parameters: {{{PLUGIN}}}}}", "has neither docks nor a dock_database"),
         (f"a: {DOCKS}\nb: {DOCKS.replace('[1, 2', '[3, 2')}", "has docking servers with different docks"),
         (f"a: {DOCKS}\na: {DOCKS}", "line 6"),
+        (f"a: {DOCKS.replace('{pose', '{type: Simple, pose')}", "type is 'Simple', must be one of ['simple']"),
+        ("a: " + DOCKS.replace("-0.9", "'-0.9'"), "staging_x_offset of home is '-0.9', must be a number"),
         ("", "is a parameter file of ROS, not a map"),
     ],
 )
