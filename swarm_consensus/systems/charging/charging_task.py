@@ -32,10 +32,10 @@ from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.obstacles import blocking_walls
-from swarm_consensus.systems.charging.dock_distances import DockDistances
-from swarm_consensus.systems.charging.docks import Rights
+from swarm_consensus.systems.charging.dock_distances import DockDistances, DockWay
+from swarm_consensus.systems.charging.docks import Berth, Rights
 from swarm_consensus.systems.charging.occupancy import Occupancy
-from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve
+from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve, with_jam
 from swarm_consensus.systems.charging.status import Permit
 from swarm_consensus.systems.charging.supply import AGAIN, FULL, SupplyMonitor
 from swarm_consensus.utilities.arrays import Array
@@ -48,6 +48,7 @@ NEAR = 0.1  # m, arrival tolerance
 THERE = 0.3  # m from a slot at which a robot requests the next dock of its tour
 WIDTH = 0.6  # m beyond the separation distance within which a waiting robot yields
 TOPIC = "dock"  # of the note that presents a fencing token to a dock
+MEASURES_S = 0.3  # between two measurements of ways among zones
 EXITS = 16  # candidate directions for leaving a dock
 _encoder = msgspec.msgpack.Encoder()
 
@@ -98,6 +99,8 @@ class ChargingPlanner:
         Minimum distance from walls, m.
     near
         Like `way`, for the final approach. It does not avoid lost robots, which may lie on the dock.
+    among_zones
+        Returns the way between two positions; None in a world without zones.
     """
 
     def __init__(
@@ -109,6 +112,7 @@ class ChargingPlanner:
         cut_off: Callable[[Array, Array], bool] = _open,
         clearance: float = 0.0,
         near: Way = _direct,
+        among_zones: Callable[[Array, Array], DockWay] | None = None,
     ) -> None:
         assert config.battery is not None
         me = config.roster[config.index]
@@ -123,6 +127,8 @@ class ChargingPlanner:
         self._config, self._fleet = config, fleet
         self._battery = config.battery
         self._way, self._cut_off, self._near = way, cut_off, near
+        self._among_zones = among_zones
+        self._barred: set[int] = set()  # the docks behind a closed zone or a door that stays shut
         ceiling = config.altitude[1] - config.vehicle.reach if config.vehicle.dims == 3 else 0.0
         self._walls = [wall.polygon for wall in blocking_walls(planning_walls(config), ceiling, clearance)]
         self._clearance = clearance
@@ -166,8 +172,11 @@ class ChargingPlanner:
 
     def keep_to(self, fence: Array) -> None:
         """Recompute paths and dock exits for a geofence, (m, 2) m."""
-        paths = planner_for(self._walls, fence, self._clearance)
-        self._distances = DockDistances(paths.distance, self.middle)
+        if self._among_zones is None:
+            paths = planner_for(self._walls, fence, self._clearance)
+            self._distances = DockDistances(lambda start, end: DockWay(paths.distance(start, end)), self.middle)
+        else:
+            self._distances = DockDistances(self._among_zones, self.middle, ceil(MEASURES_S * self._config.rate))
         self._exits = [self._find_exits(place, keep, fence) for place, keep in zip(self.middle, self.keep, strict=True)]
 
     def tick(
@@ -183,7 +192,9 @@ class ChargingPlanner:
         if self._supply.has_stalled(tick, self._docked if len(self._plan) == 1 else None, self._charge):
             self._leaving = True
         self._docked = None
-        if neighbours.lost or any(self._blocked) or self._supply.failed:
+        self._distances.update(place)
+        self._note_barred()
+        if neighbours.lost or any(self._blocked) or self._supply.failed or self._barred:
             self._blocked = [self._lost_places(dock, place, neighbours, view) for dock in range(len(self.docks))]
         self.rights.elsewhere = False
         self._since = tick if self._since is None else self._since
@@ -192,7 +203,7 @@ class ChargingPlanner:
             return ChargingTask(closed=tuple(range(len(self.docks))))
         if on and self._may_have_had(tick):
             return self._stay(on[0])
-        self._make_plan(apart, place)
+        self._make_plan(apart)
         self._charge_early(tick, apart)
         if self._plan and not (on or self._leaving or self.exclusive):
             if not self.rights.keeps_turn:
@@ -217,17 +228,34 @@ class ChargingPlanner:
         """Return whether the robots that are not lost are a quorum."""
         return self._fleet.is_quorum(~neighbours.census.lost_bits)
 
+    def _note_barred(self) -> None:
+        """A dock stays barred during a visit while another is open: a second try would cost the robot its turn."""
+        closed = {dock for dock, way in enumerate(self._distances.ways) if way.is_closed}
+        self._barred = closed | self._barred if self._plan and not self._is_cut_off(self._plan[0]) else closed
+
+    def _is_cut_off(self, queue: str) -> bool:
+        """Return whether zones bar some docks of a queue, and the others have no usable slot."""
+        return self._usable(queue) <= 0 and not self._barred.isdisjoint(self._docks_of(queue))
+
+    def _docks_of(self, queue: str) -> set[int]:
+        return {dock for dock, _ in dict(self.rights.config.queues)[queue]}
+
     def _lost_places(self, dock: int, place: Array, neighbours: Neighbours, view: View) -> int:
-        """Return how many slots of a dock lost robots block; all if they block every path, or it has no power."""
-        if dock in self._supply.failed or self._cut_off(place, self.middle[dock]):
+        """Return how many slots of a dock lost robots block; all if it is cut off, or has no power."""
+        if dock in self._supply.failed or dock in self._barred or self._cut_off(place, self.middle[dock]):
             return len(self.docks[dock].spots)
         return self.occupancy.blocked(dock, neighbours, view)
 
     # choosing a queue
 
-    def _farthest(self, place: Array, apart: Array) -> float:
+    def _farthest(self, apart: Array) -> float:
         """Return the distance to the farthest dock, m, or more if a path exceeds the detour `reserve` assumes."""
-        return max(float(apart.max()), self._distances.longest(place) / DETOUR)
+        return max(float(apart.max()), self._distances.longest() / DETOUR)
+
+    def _nearest(self, berths: tuple[Berth, ...], apart: Array) -> float:
+        """Return the distance to the nearest of some slots, m; among zones, the cost of the way there."""
+        ways = self._distances.ways
+        return min(float(apart[dock]) if self._among_zones is None else ways[dock].cost for dock, _ in berths)
 
     def _may_have_had(self, tick: int) -> bool:
         """Return whether the robot may hold a permit from before this start that its log does not show yet."""
@@ -242,9 +270,12 @@ class ChargingPlanner:
         closed = tuple(other for other in range(len(self.docks)) if other != dock)
         return ChargingTask(f"waiting at {self.docks[dock].name}", None, closed)
 
-    def _make_plan(self, apart: Array, place: Array) -> None:
+    def _make_plan(self, apart: Array) -> None:
         """Request a permit when the charge reaches the reserve; after a restart, resume a permit that is still held."""
-        spare = self._charge * self._battery.capacity - self.reserve(self._farthest(place, apart))
+        needed = with_jam(
+            self.reserve(self._farthest(apart)), self._battery, self._pace, self._distances.farthest_door()
+        )
+        spare = self._charge * self._battery.capacity - needed
         self.spare, self._is_early = spare if self.knows else inf, self._is_early and spare > 0.0 and bool(self._plan)
         if self._plan:
             return
@@ -288,10 +319,11 @@ class ChargingPlanner:
 
         def taken(queue: str, berths: tuple[tuple[int, int], ...]) -> float:
             bodies = sum(int(there[:, dock].sum()) for dock in {dock for dock, _ in berths})
-            return inf if berths[0][0] in self._supply.failed else max(self.rights.load(queue), bodies / len(berths))
+            is_unusable = berths[0][0] in self._supply.failed or berths[0][0] in self._barred
+            return inf if is_unusable else max(self.rights.load(queue), bodies / len(berths))
 
         share = {queue: taken(queue, berths) for queue, berths in self.rights.config.queues}
-        near = {queue: min(apart[dock] for dock, _ in berths) for queue, berths in self.rights.config.queues}
+        near = {queue: self._nearest(berths, apart) for queue, berths in self.rights.config.queues}
         best = min(share, key=lambda queue: (share[queue], near[queue]))
         held = next((queue for queue in share if self.rights.grant(queue)), None)
         self._plan = [best if held is None or share[held] >= 1.0 > share[best] or share[held] == inf else held]
@@ -310,15 +342,15 @@ class ChargingPlanner:
             self._plan = [self._choose(apart)]
 
     def _shut_out(self, queue: str, neighbours: Neighbours, view: View) -> bool:
-        """Return whether the permit's dock is blocked or without power while another of the same queue has a slot."""
+        """Return whether the permit's dock is blocked, barred or dead while another of the same queue has a slot."""
         grant = self.rights.grant(queue)
         if grant is None:
             return False
         dock, _ = self.rights.berth(queue, grant)
-        others = {other for other, _ in dict(self.rights.config.queues)[queue]} - {dock}
+        others = self._docks_of(queue) - {dock}
         left = any(self._blocked[other] < len(self.docks[other].spots) for other in others)
         shut = self._blocked[dock] > 0 and not self.occupancy.has_room(dock, grant.token, neighbours, view)
-        return left and (shut or dock in self._supply.failed)
+        return left and (shut or dock in self._supply.failed or dock in self._barred)
 
     def _usable(self, queue: str) -> int:
         """Return how many slots of a queue are not known to be blocked by lost robots."""
@@ -331,7 +363,7 @@ class ChargingPlanner:
         def cost(queue: str, berths: tuple[tuple[int, int], ...]) -> tuple[float, float]:
             usable = self._usable(queue)
             share = self.rights.load(queue) * len(berths) / usable if usable > 0 else inf
-            return share, min(apart[dock] for dock, _ in berths)
+            return share, self._nearest(berths, apart)
 
         return min(self.rights.config.queues, key=lambda pair: cost(*pair))[0]
 
@@ -339,12 +371,20 @@ class ChargingPlanner:
         """Return the queues in which to wait or hold a permit, including a tour's next one once the robot is docked."""
         if self._supply.all_failed and not self._leaving:
             return []
+        if self._barred and self._plan and (self._is_cut_off(self._plan[0]) or self._blocks_exchange(self._plan[0])):
+            return []  # a robot on the other side may need the slot
         first = self.rights.grant(self._plan[0]) if self._plan else None
         if first is None:
             return self._plan[:1]
         dock, _ = self.rights.berth(self._plan[0], first)
         away = np.sqrt(((self.docks[dock].spots - place) ** 2).sum(axis=1)).min()
         return self._plan[:2] if away < THERE or self._leaving else self._plan[:1]
+
+    def _blocks_exchange(self, queue: str) -> bool:
+        """Return whether this robot is the first of holders that wait for each other's slots, as across a door."""
+        waiting = self.rights.waiting(queue)
+        holders = {grant.robot for dock in self._docks_of(queue) - self._barred for grant in self.rights.holders(dock)}
+        return self.rights.elsewhere and self._config.index in waiting[:1] and bool(holders) and holders <= {*waiting}
 
     def _advance_plan(self, on: list[int]) -> None:
         """Leave a dock when charged, when the tour's next dock is granted, or to break a deadlock; advance the plan."""
@@ -399,9 +439,9 @@ class ChargingPlanner:
             return ChargingTask(f"leaves {self.docks[on[0]].name}", target, closed, turn=LEAVES)
         if not queue:
             return ChargingTask(closed=closed)
-        if grant is None or self.rights.berth(queue, grant)[0] in self._supply.failed:
-            dead = ", ".join(self.docks[dock].name for dock in self._supply.failed)
-            return ChargingTask(f"waiting for {queue}{f': no power at {dead}' if dead else ''}", None, closed)
+        unusable = (*self._supply.failed, *self._barred)
+        if grant is None or self.rights.berth(queue, grant)[0] in unusable or self._is_cut_off(queue):
+            return self._wait(queue, closed)
         dock, number = self.rights.berth(queue, grant)
         name, spot = self.docks[dock].name, self._spot(dock, number, neighbours)
         if dock not in on and (holders := self.occupancy.enclosing(dock)):
@@ -415,6 +455,15 @@ class ChargingPlanner:
         token = Token(dock, number, grant.token) if opened is not None and there else None
         rank = FIRST if opened is None else turn(grant.token, self._config.index)
         return ChargingTask(f"charging at {name}" if token else f"driving to {name}", spot, closed, token, rank)
+
+    def _wait(self, queue: str, closed: tuple[int, ...]) -> ChargingTask:
+        """Wait in place, or in front of the zone that bars the way, where the robot learns at once that it opens."""
+        if self._is_cut_off(queue):
+            dock = min(self._barred & self._docks_of(queue), key=lambda each: self._distances.ways[each].cost)
+            what = f"waiting for {self.docks[dock].name}: a closed zone or a door bars the way"
+            return ChargingTask(what, self.middle[dock], closed)
+        dead = ", ".join(self.docks[dock].name for dock in self._supply.failed)
+        return ChargingTask(f"waiting for {queue}{f': no power at {dead}' if dead else ''}", None, closed)
 
     def _spot(self, dock: int, number: int, neighbours: Neighbours) -> Array:
         """Return the position to take on a dock, (2,) m: the assigned slot, unless another robot occupies it."""

@@ -180,7 +180,8 @@ def place_problems(scenario: Scenario) -> Iterator[str]:
         if gap < least:
             yield (
                 f"docks[{i}] and [{j}] are {gap:.2f} m apart, must be at least {least:.2f} m: a robot that "
-                "leaves one would enter the other"
+                f"leaves one would enter the other; move them apart, or reduce their reach_m, which is "
+                f"{first.reach_m:g} and {second.reach_m:g}"
             )
     if scenario.claims is not None:
         yield from _range_problems(scenario)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -25,6 +26,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims
+from swarm_consensus.systems.charging.dock_distances import way_among_zones
 from swarm_consensus.systems.charging.dock_excursion import DockExcursion
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
 from swarm_consensus.systems.charging.permits import DockPermits, check_stored
@@ -63,8 +65,16 @@ class ChargingComponent(SystemComponent):
         robot = self._robot
         rights: Rights = self._permits() if self.claims is None else self.claims
         planner = robot.planner
+        among_zones = None if planner.zones is None else partial(way_among_zones, planner)
         self.charging = ChargingPlanner(
-            robot.config, rights, robot.fleet, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
+            robot.config,
+            rights,
+            robot.fleet,
+            planner.ahead,
+            planner.cut_off,
+            robot.clearance,
+            planner.past_walls,
+            among_zones,
         )
         self._fence = robot.geofence.corners
         self._excursion = DockExcursion(robot, self.charging)

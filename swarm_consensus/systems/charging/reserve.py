@@ -7,6 +7,8 @@ from math import ceil, inf
 from swarm_consensus.motion.excursion import round_trip
 from swarm_consensus.robot.config import BatteryModel
 from swarm_consensus.systems.charging.docks import DockModel
+from swarm_consensus.systems.charging.supply import AGAIN
+from swarm_consensus.systems.zones.doors import SHUT_AFTER_S
 
 DETOUR = 1.5  # assumed maximum ratio of path length to straight-line distance
 SPARE = 0.06  # fraction of the capacity kept as a safety margin
@@ -45,6 +47,17 @@ def reserve(
     waiting = queue_s(battery, docks, robots, speed, min(_places(docks) - blocked, permits))
     going = DETOUR * way * (battery.motion + battery.idle / speed)
     return going + battery.idle * (waiting + frozen) + SPARE * battery.capacity
+
+
+def with_jam(needed: float, battery: BatteryModel, speed: float, to_door: float | None) -> float:
+    """Return a reserve, J, with the energy to drive to a door, `to_door` m away, find it jammed, and come back.
+
+    That addition ends at `AGAIN`, so that a robot with a small battery still works between two visits.
+    """
+    if to_door is None:
+        return needed
+    in_vain = 2.0 * to_door * (battery.motion + battery.idle / speed) + SHUT_AFTER_S * battery.idle
+    return max(needed, min(needed + in_vain, AGAIN * battery.capacity))
 
 
 def leave_s(reach: float, stray: float, speed: float) -> float:
