@@ -17,6 +17,7 @@ from swarm_consensus.safety.teammates.floor import NOISE
 from swarm_consensus.safety.teammates.hiding_places import HidingPlaces
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.coverage import coverage_warnings
 from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, movers, radios_at, teammates_of
@@ -96,7 +97,8 @@ def _sight_problems(scenario: Scenario) -> Iterator[str]:
         if (gap := _open_gap(model, fleet)) < _LEAST_GAP:
             yield (
                 f"a teammate can hide {max(gap, 0.0):.2f} m from a {name} in open space, must be at least "
-                f"{_LEAST_GAP:g} m; its scanners must cover a full turn together, so add one or narrow its mask_rad"
+                f"{_LEAST_GAP:g} m; its scanners must cover a full turn together, so add one or narrow its mask_rad; "
+                "or use separation: radio, with control.apart_s for work out of range"
             )
 
 
@@ -139,9 +141,6 @@ def dead_spot_warnings(scenario: Scenario) -> Iterator[str]:
     needed = {f"robots[{index}]": entry.position_m for index, entry in enumerate(scenario.robots) if entry.position_m}
     needed |= {f"places[{index}]": place.at_m for index, place in enumerate(scenario.places) if place.parking}
     needed |= {f"docks[{index}]": dock.position_m for index, dock in enumerate(scenario.docks) if dock.position_m}
-    for index, zone in enumerate(scenario.zones):
-        if zone.capacity or zone.door:
-            needed[f"zones[{index}]"] = [*shapely.Polygon(zone.polygon_m).representative_point().coords[0]]
     repair = "robots need radio contact there; add an access point"
     if control.separation == "radio" and not control.apart_s:
         needed |= stops | {f"mission.goals_m.{name}": goal for name, goal in scenario.mission.goals_m.items()}
@@ -149,6 +148,7 @@ def dead_spot_warnings(scenario: Scenario) -> Iterator[str]:
     for (path, point), is_covered in zip(needed.items(), are_covered(access_points, [*needed.values()]), strict=True):
         if not is_covered:
             yield f"{path} is at [{point[0]:g}, {point[1]:g}], out of reach of radio.access_points_m: {repair}"
+    yield from coverage_warnings(scenario, access_points, stops)
 
 
 def _strain_links(scenario: Scenario, stops: list[list[float]]) -> bool:

@@ -28,6 +28,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
 from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
+from swarm_consensus.systems.zones.coverage import ZoneCoverage
 from swarm_consensus.systems.zones.doors import ACTION, RESULT, TOPIC, DoorResult
 from swarm_consensus.systems.zones.leases import ZONES, ZoneLeases
 from swarm_consensus.systems.zones.status import ZoneStatus
@@ -64,6 +65,7 @@ class ZonesComponent(SystemComponent):
             log.machines[ZONES] = leases.machine
             log.clients[ZONES] = leases
             self.access = ZoneAccess(robot, leases)
+        self._coverage = None if self.access is None else ZoneCoverage(config, self.access)
         self._approach = ZoneApproach(robot, self._traffic, self.access)
         self._every = max(round(EVERY_S * config.rate), 1)
         self._tick = 0
@@ -97,11 +99,14 @@ class ZonesComponent(SystemComponent):
         )
         if (context.tick + self._robot.config.index) % self._every == 0:
             self._review(context)
-        if access is not None:
-            pushed = self._pushes(context)
+        if access is not None and (coverage := self._coverage) is not None:
+            coverage.update(context, approach.crossing, rule.touched & approach.limited, approach.needed)
+            pushed = self._pushes(context) | coverage.sought
             reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}
-            access.update(context, rule.touched & approach.limited, approach.needed | pushed, near | pushed)
+            access.update(
+                context, rule.touched & approach.limited | {*coverage.kept}, approach.needed | pushed, near | pushed
+            )
             rule.permitted = access.permitted
             self._traffic.permitted = access.permitted
         awaited = self._door_ahead() if approach.awaited is None else approach.awaited
@@ -157,7 +162,9 @@ class ZonesComponent(SystemComponent):
         """Head for the place to wait at, or stand in front of a door."""
         self._route = self._route_ahead(situation, preferred)
         here, place = situation.position, self._traffic.diversion
-        if self._approach.awaited is None and self._door_ahead() is not None:
+        contact = None if self._coverage is None else self._coverage.place
+        place = place if contact is None else contact
+        if contact is None and self._approach.awaited is None and self._door_ahead() is not None:
             velocity = np.zeros(len(here))
         elif place is not None:
             goal = np.concatenate((place, here[2:]))

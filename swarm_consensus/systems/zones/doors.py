@@ -99,6 +99,12 @@ class DoorClient:
             return False
         return self.tick - request.answered < CONFIRMED_S * self._rate
 
+    def assume_open(self, door: int, contact: int) -> None:
+        """Extend a confirmation that has run out if the radio, which last worked at a tick, has failed meanwhile."""
+        request = self._opening(door)
+        if request is not None and request.answered >= 0 and not request.has_failed and not self.is_open(door):
+            request.answered = self.tick if contact < request.answered + self._rate else request.answered
+
     def stays_shut(self, door: int) -> bool:
         request = self._opening(door)
         if request is None:

@@ -3,17 +3,21 @@
 A robot enters only with a valid lease, and releases it once its body is certain to be outside. Unlike a dock, a zone
 cannot refuse a holder whose lease has expired. The leader therefore reclaims a lease only from a robot that is known to
 be outside, or that an operator has freed.
+
+Robots that their scanners keep apart drive on out of contact, so their leases last longer by `control.unheard_s`.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
+from math import ceil
 from typing import Final
 
 import shapely
 
-from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.agreement.lease import Grantor, LeaseSettings
 from swarm_consensus.agreement.lease_client import LeaseClient
-from swarm_consensus.agreement.semaphore import PermitGrant, Reclaim, Request, Semaphores, deadlocked
+from swarm_consensus.agreement.semaphore import PermitGrant, Reclaim, Renew, Request, Semaphores, deadlocked
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Stage
@@ -26,7 +30,10 @@ class ZoneLeases(LeaseClient):
     """One robot's leases. Zones are given by their index. Set `wanted` and `context` in each tick."""
 
     def __init__(self, robot: RobotContext, lease: LeaseSettings) -> None:
-        zones = robot.config.zones
+        zones, teammates = robot.config.zones, robot.config.teammates
+        self._unused = None if teammates is None else Grantor(lease)  # for grants that no robot can be using
+        if teammates is not None:
+            lease = replace(lease, lease_ticks=lease.lease_ticks + ceil(teammates.unheard * robot.config.rate))
         self.machine = Semaphores({zone.name: zone.capacity for zone in zones if zone.capacity})
         super().__init__(robot.config.index, lease, self.machine, final=True, strict=False)
         self._robot = robot
@@ -35,6 +42,28 @@ class ZoneLeases(LeaseClient):
         self._polygons = [shapely.Polygon(zone.corners) for zone in zones]
         self.wanted: set[int] | None = None  # None until the robot knows where it is
         self.context: TickContext | None = None
+
+    def act(self, leads: bool) -> None:
+        super().act(leads)
+        for reclaim in () if self._unused is None else self._unused.overdue(self.machine.places, self._tick, leads):
+            grants = self.machine.places[reclaim.place].grants
+            if not reclaim.renewed or any(self._has_shut_down(each) for each in grants if each.token == reclaim.token):
+                self._send(reclaim)
+
+    def _has_shut_down(self, grant: PermitGrant) -> bool:
+        """Return whether a holder has shut down since its last renewal, which a restart does not bring back."""
+        seats, rate = self._robot.fleet.seats[grant.robot : grant.robot + 1], self._robot.config.rate
+        return any(seat.place is not None and grant.renewed < (seat.since + 1) * rate for seat in seats)
+
+    def renewed(self, zone: int) -> int:
+        """Return the tick at which this robot proposed its latest committed renewal; 0 without any."""
+        grant = self.grant(self._names[zone])
+        return 0 if grant is None else grant.renewed
+
+    def renew_now(self, zone: int) -> None:
+        """Propose a renewal before it is due, unless one is in flight."""
+        if (grant := self.grant(self._names[zone])) is not None:
+            self._send(Renew(self._names[zone], grant.token, self._tick))
 
     def is_granted(self, zone: int) -> bool:
         """Return whether the log has given this robot a place, whether or not its lease is valid."""
@@ -89,7 +118,14 @@ class ZoneLeases(LeaseClient):
         }
 
     def lost_holders(self, context: TickContext) -> tuple[tuple[str, str], ...]:
-        """Return the names of each zone and lost robot that keeps its place there."""
+        """Return the names of each zone and lost robot that keeps its place there.
+
+        A robot that is cut off cannot tell which are lost. One that may still drive in a dead spot is not named.
+        """
+        neighbours, teammates = context.neighbours, self._robot.config.teammates
+        if context.is_unheard or (teammates is None and not neighbours.liveness.has_quorum):
+            return ()
+        oldest = context.tick - (0 if teammates is None else ceil(teammates.unheard * self._robot.config.rate))
         return tuple(
             (name, self._robot.config.roster[robot].name)
             for name, place in self.machine.places.items()
@@ -97,7 +133,7 @@ class ZoneLeases(LeaseClient):
                 self._inside(self._indices[name], context)
                 | {grant.robot for grant in place.grants if not self._has_left(name, grant)}
             )
-            if robot in context.neighbours.lost
+            if robot in neighbours.lost and max(neighbours.lease.last[robot], 0) <= oldest
         )
 
     def _wants(self, queue: str) -> bool | None:

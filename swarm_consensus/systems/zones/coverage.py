@@ -1,0 +1,71 @@
+"""Zones at the edge of the radio coverage, for robots that drive on where they cannot obtain a lease.
+
+A robot gives up a zone only where the log answers, so there is always a place with contact on its side of every zone
+that it has given up. See "Dead spots" in docs/specification/zones.md.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import Final
+
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.zones.access import ZoneAccess
+from swarm_consensus.systems.zones.crossing import Crossing
+from swarm_consensus.utilities.arrays import Array
+
+_EARLIER_S: Final = 1.0  # before the last frame was received, at which a robot was well within the coverage
+
+
+class ZoneCoverage:
+    """Call `update` in each tick, and add its results to the zones that `ZoneAccess` keeps and acquires.
+
+    Attributes
+    ----------
+    kept
+        The zones that the robot has left, but keeps for the way back.
+    sought
+        The zones that it needed out of contact, and has not reached since.
+    place
+        Where it goes to obtain them, (2,) m; None if it need not.
+    """
+
+    def __init__(self, config: AgentConfig, access: ZoneAccess) -> None:
+        self._access = access
+        self._is_used = config.teammates is not None  # other robots stop where the coverage ends
+        self._touched: set[int] = set()
+        self._track: deque[Array] = deque(maxlen=2 * config.max_age + round(_EARLIER_S * config.rate))  # in contact
+        self.kept: dict[int, int] = {}  # each with the tick at which it left
+        self.sought: set[int] = set()
+        self.place: Array | None = None
+
+    def update(self, context: TickContext, crossing: Crossing, touched: set[int], needed: set[int]) -> None:
+        """The body may touch some zones, and the robot has `needed` others for its next `crossing`."""
+        if not self._is_used:
+            return
+        access, leases = self._access, self._access.leases
+        self._keep(context, touched)
+        for door in access.permitted:
+            access.doors.assume_open(door, leases.renewed(door))
+        if context.is_unheard and not needed <= access.permitted:
+            self.sought |= needed
+        self.sought &= crossing.later.union(crossing.distances).difference(touched, access.shut)
+        self.place = self._track[0] if self._track and not self.sought <= access.permitted else None
+
+    def _keep(self, context: TickContext, touched: set[int]) -> None:
+        """Keep each zone until the log has committed a renewal that the robot proposed after it had left."""
+        leases = self._access.leases
+        for zone in (self._touched - touched) & self._access.permitted:
+            self.kept[zone] = context.tick
+            leases.renew_now(zone)
+        self._touched = touched
+        for zone, left in list(self.kept.items()):
+            if zone in touched or not leases.is_granted(zone):
+                del self.kept[zone]
+            elif leases.renewed(zone) >= left:
+                del self.kept[zone]
+                self._track.clear()
+                self._track.append(context.reference[:2].copy())
+        if not (context.is_unheard or touched or self.kept or self.place is not None):
+            self._track.append(context.reference[:2].copy())

@@ -1,0 +1,123 @@
+"""A robot never depends on a lease, or an answer of a door, that it cannot obtain where it is."""
+
+import json
+from typing import Any
+
+import pytest
+from support.zoned_world import zone
+from two_halls import box, halls, judged, report, until
+
+from swarm_consensus import Simulation
+from swarm_consensus.safety.zones import Zone
+from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
+from swarm_consensus.scenario.dead_spots import access_points_of, are_covered
+from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.systems.zones.device import DoorExecutor
+from swarm_consensus.systems.zones.doors import DoorClient, DoorResult
+from swarm_consensus.systems.zones.status import ZoneStatus
+
+HALL, STORE = [5.2, 6], [9, 6]  # access points; the first reaches the door, but not the room behind it
+
+
+def store(*access_points: list[float], **keys: Any) -> dict[str, Any]:
+    """A cart fetches a load from behind a door."""
+    cart = {"kind": "rover", "like": "jackal", "speed_m_s": 0.85, "localisation_m": [0.05, 0]}
+    walls = [zone("", 5.9, -4, 6.1, -0.8), zone("", 5.9, 0.8, 6.1, 7)]
+    return {
+        "file_version": 1,
+        "name": "store",
+        "bounds_m": [[0, -4], [11, 7]],
+        "radio": {"range_m": 30, "walls": "block", "access_points_m": list(access_points)},
+        "vehicles": {"cart": cart | {"scanner": {"range_m": 6}}},
+        "control": {"separation": "scanner", "rate_hz": 10},
+        "obstacles": [{"polygon_m": wall["polygon_m"]} for wall in walls],
+        "zones": [zone("store", 5.9, -0.8, 6.1, 0.8, door=True)],
+        "robots": [
+            {"name": "server", "vehicle": "rover", "position_m": [1, 6]},
+            {"name": "cart", "vehicle": "cart", "position_m": [3, 0]},
+        ],
+        "mission": {"behaviour": "tasks", "base": "server"},
+        "agreement": {"voters": ["server"]},
+        "tasks": [{"name": "order", "stops": [{"at_m": [9, 0], "stay_s": 8}, {"at_m": [3.5, 0]}]}],
+        "duration_s": 100,
+    } | keys
+
+
+def run_with_doors_on_the_radio(world: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> list[Any]:
+    """Deliver while the executor hears only robots that an access point covers. Return the zones' reports."""
+    access_points, listen, reports = access_points_of(parse(json.dumps(world), "store")), DoorExecutor.listen, []
+    with Simulation(world, physics="kinematic") as simulation:
+
+        def listen_in_range(executor: DoorExecutor, now: Any, frames: list[bytes | None]) -> None:
+            covered = are_covered(access_points, simulation.state.positions[:, :2].tolist())
+            listen(executor, now, [frame if has else None for frame, has in zip(frames, covered, strict=True)])
+
+        monkeypatch.setattr(DoorExecutor, "listen", listen_in_range)
+        while not any(task.state == "done" for task in simulation.tasks()):
+            state = simulation.step()
+            assert not simulation.done, (state.positions[1], state.status[1].text)
+            reports += [each for status in state.status for each in status.reports if isinstance(each, ZoneStatus)]
+        assert judged(simulation)["entries"] == {"store": 2}
+    return reports
+
+
+@pytest.mark.slow
+def test_a_robot_keeps_the_door_for_its_way_back_and_nobody_reports_it_lost(monkeypatch: pytest.MonkeyPatch) -> None:
+    reports = run_with_doors_on_the_radio(store(HALL), monkeypatch)
+    assert any(report.held for report in reports)
+    assert not any(report.lost_holders or report.shut for report in reports)
+
+
+@pytest.mark.slow
+@pytest.mark.release
+def test_a_robot_asks_for_a_door_in_a_dead_spot_from_where_it_has_contact(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = store([0.5, 4], tasks=[{"name": "order", "stops": [{"at_m": [8, 0]}, {"at_m": [2, 2]}]}])
+    world["radio"]["range_m"] = 3.5
+    world["robots"][1]["position_m"] = [1, 3]
+    world["bounds_m"] = [[-6, -4], [11, 7]]
+    world["robots"][0]["position_m"] = [-1.5, 6]
+    run_with_doors_on_the_radio(world, monkeypatch)
+
+
+@pytest.mark.slow
+def test_a_robot_that_is_cut_off_reports_no_teammate_as_lost() -> None:
+    room = {"name": "room", "polygon_m": box(-1, -5, 5, 5), "capacity": 1}
+    simulation = Simulation(halls([[3, 3], [-7, -3], [-7, 4]], [], zones=[room], faults=[{"robot": "r2", "deaf_s": 1}]))
+    until(simulation, 8.0)
+    assert "r0" in simulation.state.status[2].lost
+    assert report(simulation, 2).lost_holders == ()
+
+
+@pytest.mark.parametrize(("contact", "is_open"), [(5, True), (25, False)])
+def test_a_silent_door_counts_as_open_only_if_the_radio_has_failed_too(contact: int, is_open: bool) -> None:
+    doors = DoorClient([Zone("gate", (), door=True)], rate=10)
+    doors.update(0, is_needed=True, is_granted=True, is_valid=True)
+    doors.receive(DoorResult(doors.due()[0].key))
+    for doors.tick in range(100):
+        doors.assume_open(0, min(contact, doors.tick))
+    assert doors.is_open(0) == is_open
+
+
+def warnings(world: dict[str, Any]) -> str:
+    return "\n".join(dead_spot_warnings(parse(json.dumps(world), "store")))
+
+
+def test_check_names_the_side_of_a_door_without_coverage() -> None:
+    assert warnings(store(HALL, STORE)) == ""
+    assert "zones[0] ('store') has a side at [7" in warnings(store(HALL))
+    assert "keeps it until it is back" in warnings(store(HALL))
+    assert "leaves that way stops there" in warnings(store(HALL, control={}))
+    assert "every other side" in warnings(store(radio={"range_m": 3, "access_points_m": [[1, 4]]}))
+
+
+def test_check_names_a_stop_before_which_robots_turn_back() -> None:
+    world = store(radio={"range_m": 3, "access_points_m": [[1, 4]]})
+    assert "turn back" not in warnings(world)
+    world["control"]["unheard_s"] = 15  # 5 s or 4.25 m; the stop is 5.9 m beyond the coverage
+    assert "tasks[0].stops[0] is at [9, 0], at least 7 s out of reach" in warnings(world)
+
+
+def test_check_names_a_station_whose_entrance_has_no_coverage() -> None:
+    place = {"name": "belt", "at_m": [2, 2], "heading_rad": 1.57, "approach_m": 1.5}
+    world = store(radio={"range_m": 3, "access_points_m": [[1, 4]]}, places=[place], control={})
+    assert "places[0] ('belt') is entered from [2, 0.5]" in warnings(world)
