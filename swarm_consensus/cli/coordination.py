@@ -62,7 +62,7 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
         "| route X,Y[,Z] for each waypoint | behaviour NAME [ROBOT] | formation X,Y for each robot | halt | resume "
         "| land | home | arm | disarm | fence X,Y for each corner [LOW..HIGH] | grant WHO ROLE | revoke WHO "
         "| release ROBOT CLAIM, which frees the territory of a robot that is off the site "
-        "| close ZONE | reopen ZONE | free ZONE --to ROBOT, once that failed robot has been taken out of the zone. "
+        "| close ZONE | reopen ZONE | free [ZONE] --to ROBOT, once that failed robot has been taken off the floor. "
         "home returns each robot to its start, where a drone lands and stops its motors; arm starts the next "
         "sortie. Use --to to send goto, route, altitude, halt, resume, land, home, arm or disarm to some robots only."
     )

@@ -107,6 +107,7 @@ class VehicleAssumptions:
     def _in_zones(self, record: TickRecord) -> Iterator[tuple[str, int, str, float, float]]:
         """A18: a robot is put down in a door, or a zone is freed while a switched-off robot is still in it."""
         freed = {each.zone for each in self._frees if round(each.at_s * self._scenario.control.rate_hz) == record.tick}
+        freed |= {zone.name for zone in self._gated if None in freed}
         for zone in self._gated:
             robots = set(record.carried if zone.door else ())
             robots |= {robot for robot, is_on in enumerate(record.alive) if zone.name in freed and not is_on}

@@ -189,6 +189,7 @@ class ChargingPlanner:
         apart = np.sqrt(((self.middle - place) ** 2).sum(axis=1))
         on = [dock for dock in range(len(self.docks)) if apart[dock] < self.keep[dock]]
         self.occupancy.remember(tick)
+        self.occupancy.watch(neighbours)
         if self._supply.has_stalled(tick, self._docked if len(self._plan) == 1 else None, self._charge):
             self._leaving = True
         self._docked = None

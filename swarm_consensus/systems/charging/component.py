@@ -17,6 +17,7 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
+from swarm_consensus.robot.admission.taken_out import taken_out
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.intents import Intent, Source
@@ -110,6 +111,7 @@ class ChargingComponent(SystemComponent):
         self._place = context.reference[:2]
         self.charging.is_idle = self._robot.energy.is_idle
         self.charging.occupancy.territories = self._robot.territories.table.entries
+        self.charging.occupancy.taken_out = taken_out(self._robot.config, self._robot.active_orders, context.neighbours)
         self._excursion.update(context)
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
         self._follow_trip(context)

@@ -3,11 +3,13 @@
 A permit holder enters and leaves by its own clock. A robot whose permit has ended may still be on the dock, because it
 has failed or has stopped for lack of messages. It counts as present unless its last known position, plus the distance
 it may have moved since, rules that out. A robot without a known state counts where it shut down, in the parking areas,
-or else on every dock, until it is heard or declared away.
+or else on every dock, until it is heard, declared away or taken out. Robots that their scanners keep apart drop the
+state of a teammate in a dead spot. It counts only on the docks that it was last on, or may have had a permit for since.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Mapping
 
 import numpy as np
@@ -22,7 +24,7 @@ from swarm_consensus.utilities.arrays import Array
 
 
 class Occupancy:
-    """Dock occupancy as one robot knows it. Call `remember` first in each tick."""
+    """Dock occupancy as one robot knows it. Call `remember` and `watch` first in each tick."""
 
     def __init__(self, config: AgentConfig, rights: Rights, fleet: Ledger) -> None:
         self._own, self._config = config.index, config  # its roster may grow
@@ -37,6 +39,10 @@ class Occupancy:
         self._out: dict[int, frozenset[int]] = {}  # by dock: permit holders in the previous tick
         self._tokens: dict[int, int] = {}  # by dock: this robot's newest token
         self.territories: Mapping[int, Territory] = {}  # by robot
+        self.taken_out: Collection[int] = ()  # the robots that an operator has declared off the floor
+        self._cleared: dict[int, set[int]] = {}  # by robot: docks that it was last not on, and has had no permit for
+        self._watched: dict[int, int] = {}  # by robot: tick of the state from which that is known
+        self._newest_token = 0  # of all permits that this robot has seen
 
     def remember(self, tick: int) -> None:
         """Record since when each robot has had no permit for each dock.
@@ -54,6 +60,27 @@ class Occupancy:
                     self._past[dock, robot] = tick
             if had is None or had != holders.keys():
                 self._out[dock] = frozenset(holders)
+
+    def watch(self, neighbours: Neighbours) -> None:
+        """Note which docks each robot cannot be on once its state is dropped. The log numbers permits without gaps."""
+        if self._config.teammates is None or not self._rights.keeps_turn:
+            return
+        new = [token for token in self._rights.out() if token > self._newest_token]
+        if new and new[-1] - self._newest_token > len(new):  # any robot may have had the ones that it has missed
+            self._cleared.clear()
+        self._newest_token = max([self._newest_token, *new])
+        for robot in neighbours.census.running:
+            place, reach = (neighbours.places.x[robot], neighbours.places.y[robot]), self._config.roster[robot].reach
+            if neighbours.places.ticks[robot] != self._watched.get(robot):
+                self._watched[robot] = neighbours.places.ticks[robot]
+                self._cleared[robot] = {
+                    number
+                    for number, dock in enumerate(self._docks)
+                    if math.dist(place, dock.position) > dock.reach + reach
+                }
+        for dock, holders in self._out.items():
+            for robot in holders:
+                self._cleared.get(robot, set()).discard(dock)
 
     def has_room(self, dock: int, token: int, neighbours: Neighbours, view: View) -> bool:
         """Return whether a holder may enter a dock, counting older permits and all others that may be on it."""
@@ -95,6 +122,8 @@ class Occupancy:
                 or seat.place
                 or seat.stage is Stage.AWAY
                 or robot in neighbours.silent.absent
+                or robot in self.taken_out
+                or dock in self._cleared.get(robot, ())
             ):
                 continue
             is_parked = self._fleet.is_gone(robot) or not seat.boot

@@ -16,7 +16,7 @@ from swarm_consensus.scenario.checks.fields import (
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.order_syntax import TO_SOME
-from swarm_consensus.systems.operators.roles import FREE, ZONE_ORDERS
+from swarm_consensus.systems.operators.roles import CLOSE, FREE, REOPEN
 from swarm_consensus.systems.operators.schema import CommandSpec
 from swarm_consensus.systems.operators.scripted import size
 from swarm_consensus.systems.shared_log.schema import Agreement
@@ -44,9 +44,9 @@ _REQUIRED = {
     "task": ("task",),
     "cancel": ("task",),
     "redirect": ("task", "goal_m"),
-    **dict.fromkeys(ZONE_ORDERS, ("zone",)),
+    **dict.fromkeys((CLOSE, REOPEN), ("zone",)),
 }  # required fields by order
-_OPTIONAL = {"behaviour": ("robot",), "fence": ("altitude_m",)}  # optional fields
+_OPTIONAL = {"behaviour": ("robot",), "fence": ("altitude_m",), FREE: ("zone",)}  # optional fields
 _ARGUMENTS = dict.fromkeys([field for fields in (*_REQUIRED.values(), *_OPTIONAL.values()) for field in fields])
 
 
@@ -64,7 +64,7 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
         yield from label_problems(f"{path}.heard_by", command.heard_by, robot_names(scenario))
         yield from label_problems(f"{path}.to", command.to, robot_names(scenario))
         if command.order == FREE and not command.to:
-            yield f"{path}.to is missing: free needs the robots that were taken out of the zone"
+            yield f"{path}.to is missing: free needs the robots that were taken out"
         if command.to and command.order not in (*TO_SOME, FREE) and command.behaviour != "tasks":
             yield (
                 f"{path}.to is given, but {command.order} always applies to all robots; only {', '.join(TO_SOME)} "

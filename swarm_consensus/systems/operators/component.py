@@ -13,6 +13,7 @@ from swarm_consensus.motion.behaviours import SHIPPED, load_solvers, shipped
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
+from swarm_consensus.robot.admission.taken_out import TakenOutRobots
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -89,7 +90,8 @@ class OperatorsComponent(SystemComponent):
         self._present = ALL  # bitmap of the robots that were received lately, directly or through others
         self.desk.release_objection = self._release_objection
         self.desk.free_objection = self._free_objection
-        self._zones = ZoneFollower(robot.active_orders, robot.disk) if config.zones else None
+        self._zones = ZoneFollower(robot.active_orders, robot.disk)
+        self._taken_out = TakenOutRobots(config, robot.active_orders)
         self.open_journal()
         self._goal = OrderedGoal(robot, resumes=behind)
         self._rulings = RecentRulings(self.desk.machine, config.rate)
@@ -136,8 +138,7 @@ class OperatorsComponent(SystemComponent):
         desk.log_fault = self._log.log_node.stopped
         desk.leads = self._log.log_node.leads
         desk.restrain(orders)
-        if self._zones is not None:
-            self._zones.follow(desk.machine.zones, desk.behind)
+        self._zones.follow(desk.machine.zones, desk.behind)
 
     def _write_journal(self) -> None:
         """If the disk fails, the robot tries again later, and obeys the orders all the same."""
@@ -188,6 +189,7 @@ class OperatorsComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
+        self._taken_out.update(context.neighbours, context.tick)
         self._goal.observe(context)
         if self._robot.config.teammates is not None:  # robots with scanners drive on in dead spots
             itself = bits_of([self._robot.config.index]) if context.is_unheard else 0

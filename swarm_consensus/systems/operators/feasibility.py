@@ -87,9 +87,9 @@ class Feasibility:
 
     def _zone(self, args: ZoneArgs) -> Iterator[str]:
         zones, names = {zone.name: zone for zone in self._config.zones}, self._config.names
-        if args.zone not in zones:
+        if args.zone not in zones and (args.zone or not args.robots):
             yield unknown_zone(args.zone, list(zones))
-        elif args.robots and not zones[args.zone].capacity:
+        elif args.zone and args.robots and not zones[args.zone].capacity:
             yield f"zone {args.zone!r} has no capacity, so no robot keeps a place in it"
         yield from (f"there is no robot {each!r}{nearest(each, names)}" for each in args.robots if each not in names)
 
@@ -149,7 +149,7 @@ def free_objection(given: Order, received: Container[str]) -> str:
     """Return why a `free` is impossible, or ''. For a robot that runs, it would cover a failure in the next moment."""
     args = args_of(given)
     running = [robot for robot in args.robots if robot in received] if isinstance(args, ZoneArgs) else []
-    return f"{running[0]} is being received: switch it off and take it out of the zone first" if running else ""
+    return f"{running[0]} is being received: switch it off and take it out first" if running else ""
 
 
 def release_objection(given: Body, names: Sequence[str], claims: Mapping[int, int], received: Container[int]) -> str:

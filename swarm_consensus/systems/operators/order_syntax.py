@@ -107,7 +107,7 @@ class OnlyTask(msgspec.Struct, array_like=True, frozen=True):
 
 
 class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
-    """The zone of a `close`, `reopen` or `free`."""
+    """The zone of a `close`, `reopen` or `free`. A `free` without one says that its robots are off the floor."""
 
     zone: Annotated[str, Meta(max_length=64)]
     robots: tuple[Annotated[str, Meta(max_length=64)], ...] = ()  # `free`: those that were taken out of it
@@ -115,7 +115,7 @@ class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
 
     def title(self, action: str) -> str:
         """Return the name of the order in its ruling."""
-        return f"{action} {self.zone}{' for ' * bool(self.robots)}{', '.join(self.robots)}"
+        return f"{action}{' ' * bool(self.zone)}{self.zone}{' for ' * bool(self.robots)}{', '.join(self.robots)}"
 
 
 class FleetLimits(msgspec.Struct, array_like=True, frozen=True):

@@ -65,7 +65,7 @@ class CommandSpec(Strict, frozen=True):
     task: str | None = None  # task, cancel, redirect: the name of an entry of ``tasks``
     claim: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # release: number of the robot's claim, from 0
     place: str = ""  # goto, redirect: the name of an entry of ``places``, instead of `goal_m`
-    zone: str | None = None  # close, reopen, free: the name of an entry of ``zones``; free also needs `to`
+    zone: str | None = None  # close, reopen, and optionally free, which needs `to`: an entry of ``zones``
 
 
 class Attacker(Strict, frozen=True):

@@ -88,7 +88,7 @@ USAGE = {
     "release": "ROBOT CLAIM: the number of its claim is in the warning that the robot is overdue",
     "close": "ZONE",
     "reopen": "ZONE",
-    "free": "ZONE, and --to with the robots that were taken out of it",
+    "free": "--to with the robots that were taken off the floor, or out of a ZONE",
     "grant": f"WHO {'|'.join(ROLES)}",
     "revoke": "WHO",
 }
@@ -305,8 +305,8 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
             return order("behaviour", Behave(name, list(names).index(robot)))
         case "close" | "reopen", [zone]:
             return order(action, ZoneArgs(zone))
-        case "free", [zone] if robots:
-            return order(action, ZoneArgs(zone, tuple([names[robot] for robot in robots])))
+        case "free", [] | [_] if robots:
+            return order(action, ZoneArgs("".join(given), tuple([names[robot] for robot in robots])))
         case "formation", [_, *_]:
             return order("formation", Form([_place(each) for each in given]))
         case "fence", [*corners, band] if ".." in band:

@@ -18,6 +18,7 @@ import shapely
 from swarm_consensus.agreement.lease import Grantor, LeaseSettings
 from swarm_consensus.agreement.lease_client import LeaseClient
 from swarm_consensus.agreement.semaphore import PermitGrant, Reclaim, Renew, Request, Semaphores, deadlocked
+from swarm_consensus.robot.admission.taken_out import EVERYWHERE
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Stage
@@ -147,7 +148,8 @@ class ZoneLeases(LeaseClient):
         return super()._route(request, command)
 
     def _freed_at(self, zone: str, robot: int) -> int:
-        return self._robot.active_orders.freed.get((zone, self._robot.config.roster[robot].name), -1)
+        freed, name = self._robot.active_orders.freed, self._robot.config.roster[robot].name
+        return max(freed.get((zone, name), -1), freed.get((EVERYWHERE, name), -1))
 
     def _has_left(self, zone: str, grant: PermitGrant) -> bool:
         """Return whether an expired lease can be reclaimed without overfilling its zone."""

@@ -11,7 +11,7 @@ _LISTS = ("zones_held", "zones_closed", "doors_shut", "zones_too_fast")
 # The warnings, for the name of a zone.
 DOOR_SHUT = "door {} does not open; robots go another way if there is one"
 TOO_FAST = "too fast in zone {}; check the vehicle's lag_s and braking_m_s2"
-LOST_HOLDER = "is lost and keeps its place in zone {}; take it out, then free the zone"
+LOST_HOLDER = "is lost and keeps its place in zone {}; take it off the floor, then order free"
 
 
 @dataclass(frozen=True, slots=True)

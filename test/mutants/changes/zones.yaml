@@ -83,3 +83,18 @@ a silent holder is where it was last heard:
   new: ' + _BEYOND'
   origin: docs/specification/zones.md
   guarantee: S18
+a freed robot stays absent after a sign of life:
+  file: robot/admission/taken_out.py
+  old: ' if tick > neighbours.lease.last[robot]}'
+  new: ' if tick >= 0}'
+  origin: docs/specification/trust.md
+a dock behind a jammed door counts as free:
+  file: systems/charging/charging_task.py
+  old: if way.is_closed}
+  new: if False}
+  origin: docs/specification/agreement.md
+a robot gives up a door in a dead spot:
+  file: systems/zones/coverage.py
+  old: self.kept[zone] = context.tick
+  new: pass
+  origin: docs/specification/zones.md

@@ -128,19 +128,29 @@ def test_the_log_denies_an_unknown_zone() -> None:
         ("close", "", "takes ZONE"),
         ("reopen room", "a", "applies to all robots"),
         ("free room", "", "--to"),
+        ("free", "", "--to"),
         ("free room", "d", "no robot or group 'd'"),
         ("free aisle_4", "a", "has no capacity"),
     ],
-    ids=range(7),
+    ids=range(8),
 )
 def test_a_station_refuses(words: str, to: str, why: str) -> None:
     with pytest.raises(InputError, match=why):
         desk(parse(json.dumps(zoned_world()), "zoned"), "ada", words.split(), "simulated", to=list(to))
 
 
+def test_a_station_takes_free_without_a_zone() -> None:
+    world = zoned_world(zones=[])
+    assert desk(parse(json.dumps(world), "zoned"), "ada", ["free"], "simulated", to=["a"])
+
+
 @pytest.mark.parametrize(
     ("keys", "why"),
-    [({"zone": "rom"}, "did you mean 'room'"), ({}, "zone is missing"), ({"zone": "room"}, "to is missing")],
+    [
+        ({"zone": "rom"}, "did you mean 'room'"),
+        ({"order": "close"}, "zone is missing"),
+        ({"zone": "room"}, "to is missing"),
+    ],
 )
 def test_a_world_file_is_refused(keys: dict[str, Any], why: str) -> None:
     with pytest.raises(InputError, match=why):
@@ -170,4 +180,4 @@ def test_only_a_free_after_the_failure_gives_the_place_to_another_robot() -> Non
     orders = [{"at_s": at, "order": "free", "zone": "room", "to": ["a"]} for at in (7, 45)]
     time, denials = entry_time(zoned_world(*orders, faults=[{"robot": "a", "crash_s": 8}]))
     assert time > 45
-    assert denials == ["a is being received: switch it off and take it out of the zone first"]
+    assert denials == ["a is being received: switch it off and take it out first"]
