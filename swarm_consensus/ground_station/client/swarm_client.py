@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
+from swarm_consensus.ground_station.client.alarms import REVIEW_S, AlarmWatch
 from swarm_consensus.ground_station.client.batches import Batches
 from swarm_consensus.ground_station.client.errors import BusyError, ConflictError, NotFoundError, UnconfirmedError
 from swarm_consensus.ground_station.client.event_feed import Cursor, EventFeed
@@ -89,9 +90,19 @@ class SwarmClient:
         self._statuses: dict[str, tuple[Status, float]] = {}  # by robot, with the time, s
         self._board: Future[list[TaskState]] | None = None  # the reading that has not begun yet
         self.tick = 0  # of the frame that arrived last
+        self._rate = scenario.control.rate_hz
         self.grow(scenario, side)
         self._batches = Batches(self.orders, self.validator.largest)
         self._following: Future[None] | None = None
+        self.watch = AlarmWatch(scenario)
+        self._watching: Future[None] | None = None
+
+    @property
+    def time_s(self) -> float:
+        """The robots' clock, as in events. It runs on while none is heard."""
+        with self._lock:
+            heard = max(self._questions.heard.values(), default=self._clock())
+            return round(self.tick / self._rate + self._clock() - heard, 3)
 
     def wait_for(self, seconds: float) -> None:
         """Set for how long a request waits for a robot's answer, or for the log."""
@@ -105,6 +116,7 @@ class SwarmClient:
             self.names, self.validator = tuple(robot_names(scenario)), TaskValidator(scenario)
             self._questions.ears = side.ears
             self._zones = scenario.zones
+            self.places = scenario.places
             self._parse = side.asked
 
     def take_packet(self, packet: bytes) -> None:
@@ -263,6 +275,24 @@ class SwarmClient:
         with self._lock:
             recent = {name: status for name, (status, at) in self._statuses.items() if self._clock() - at <= SILENT_S}
             return {name: recent.get(name) for name in self.names}
+
+    def last_status(self, robot: str) -> tuple[Status, float] | None:
+        """Return a robot's last status however old, and its age, s; None if it has never been heard."""
+        with self._lock:
+            found = self._statuses.get(robot)
+            return found and (found[0], self._clock() - found[1])
+
+    def follow_alarms(self) -> None:
+        """Keep `watch` current from now on."""
+        with self._lock:
+            self._watching = self._watching or self._start(self._watch())
+
+    def _watch(self) -> Steps[None]:
+        while True:
+            began = self._clock()
+            self.watch.update(self.statuses(), began, self.time_s)
+            while self._clock() < began + REVIEW_S:
+                yield
 
     def command(self, action: str, robot: str, task: str | None = None) -> Future[Ruling]:
         """Give a robot one of the `ROBOT_ORDERS`. The result means that the log has it.

@@ -4,21 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
-from typing import Any, Literal, NamedTuple
+from typing import Any
 
-RAISE_S = 5.0  # s for which a warning must last; shorter stops are normal while robots join or drop a link
-SETTLE_S = 2.0  # s for which a condition must be absent to have ended
-
-
-class Concern(NamedTuple):
-    """A condition that holds at present. `robot` and `kind` identify it; its text may change."""
-
-    robot: str  # '' if it concerns the whole swarm
-    kind: str
-    level: Literal["warning", "error"]
-    text: str
-    latches: bool = True  # False: it is part of every start, and needs no acknowledgement once it has ended
-    is_event: bool = False  # it is reported once, and counts as active until it is acknowledged
+from swarm_consensus.ground_station.client.concerns import SETTLE_S, Concern
 
 
 @dataclass(slots=True)
@@ -35,19 +23,19 @@ class Alarms:
     """The alarms of one station, which all its pages share. Callers pass the time, in s."""
 
     def __init__(self) -> None:
-        self._alarms: dict[tuple[str, str], _Alarm] = {}
+        self._alarms: dict[tuple[str, str, str], _Alarm] = {}
         self._count = 0
 
     def update(self, concerns: Iterable[Concern], now: float) -> None:
         """Take all conditions that hold now. Errors and events are raised at once."""
-        present = {(concern.robot, concern.kind): concern for concern in concerns}
+        present = {concern.key: concern for concern in concerns}
         for key, concern in present.items():
             alarm = self._alarms.get(key)
             if alarm is None or concern.is_event or (alarm.concern.level, concern.level) == ("warning", "error"):
                 self._count += 1
                 alarm = self._alarms[key] = _Alarm(self._count, concern, now, now)
             alarm.concern, alarm.seen = concern, now
-            alarm.raised = alarm.raised or concern.level == "error" or concern.is_event or now - alarm.since >= RAISE_S
+            alarm.raised = alarm.raised or concern.is_alarm_after(now - alarm.since)
         for key, alarm in list(self._alarms.items()):
             if alarm.concern.is_event and not alarm.acknowledged:
                 alarm.seen = now

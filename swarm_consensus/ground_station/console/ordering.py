@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from swarm_consensus.ground_station.console.alarms import Concern
+from swarm_consensus.ground_station.client.concerns import Concern
 from swarm_consensus.ground_station.console.outcomes import OBEYED, is_halted, outcome
 from swarm_consensus.ground_station.console.robot_list import activity_of
 from swarm_consensus.robot.messages import LifeState, Obeyed, OrdersStatus, Status

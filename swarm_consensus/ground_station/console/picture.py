@@ -11,6 +11,7 @@ import numpy as np
 
 from swarm_consensus.evaluation.ground_map import map_of
 from swarm_consensus.graph import components
+from swarm_consensus.ground_station.client.alarms import dead_spot_s
 from swarm_consensus.ground_station.console.territories import TerritoryHolder, newest_claims
 from swarm_consensus.ground_station.relay.packets import period_of
 from swarm_consensus.network.frame import FARTHEST, Frame, pack_ids, unpack_ids
@@ -38,6 +39,7 @@ class SwarmPicture:
         self.frames: dict[int, Frame] = {}  # the latest of each robot
         self._rate, self.mission = scenario.control.rate_hz, scenario.mission
         self.control = scenario.control
+        self._scenario = scenario
         self._tick, self._tick_at = 0, 0.0  # of the frame that arrived last, and its arrival, s
         self._territories: dict[int, Territory] = {}  # the newest of each robot; a report has only a few
         self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
@@ -55,9 +57,9 @@ class SwarmPicture:
 
     def in_dead_spots(self, now: float) -> list[int]:
         """Return the robots that are not heard, but may still be at work, because scanners keep them apart."""
-        robots = range(len(self.names)) if self.control.separation == "scanner" else ()
-        silent = [robot for robot in robots if not self.is_heard(robot, now) and self.names[robot] != self.mission.base]
-        return [robot for robot in silent if self.age(robot, now) < self.control.unheard_s]
+        silent = [(robot, name) for robot, name in enumerate(self.names) if not self.is_heard(robot, now)]
+        limits = {robot: dead_spot_s(self._scenario, name, self.status.get(robot)) for robot, name in silent}
+        return [robot for robot, limit in limits.items() if self.age(robot, now) < limit]
 
     def grow(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         """Adopt a roster that extends the present one. `map` is updated in place."""

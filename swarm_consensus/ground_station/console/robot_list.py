@@ -6,7 +6,8 @@ import math
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypeAlias
 
-from swarm_consensus.ground_station.console.alarms import Concern
+from swarm_consensus.ground_station.client.concerns import UNREADY, Concern, robot_concerns
+from swarm_consensus.ground_station.client.standstill import WAIT_S
 from swarm_consensus.ground_station.console.outcomes import is_halted
 from swarm_consensus.ground_station.console.picture import SwarmPicture
 from swarm_consensus.network.frame import unpack_ids
@@ -14,7 +15,6 @@ from swarm_consensus.robot.messages import Fix, LifeState, Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.systems.operators.public import follows_others
 from swarm_consensus.systems.tasks.public import TaskStatus
-from swarm_consensus.systems.zones.public import ZoneStatus
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""
@@ -23,16 +23,10 @@ _GONE = {"left": "shut down", "away": "away from the site", "retired": "retired"
 _UNLINKED = (Reason.LEFT, Reason.NOT_ACKNOWLEDGED)
 _NO_FRAMES = "its status arrives, but no frames"
 Level: TypeAlias = Literal["ok", "idle", "warning", "error"]
-LOW = 0.15  # state of charge below which a warning is raised
 _STILL = 0.02  # m/s; a slower setpoint stands
 _NOISE = 0.25  # m/s, that a vehicle at rest may measure
 _PARKED = (LifeState.READY, LifeState.LANDED)
-_UNCONTROLLED = (LifeState.PILOT, LifeState.FAILSAFE)
-_UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
-_SERIOUS = (Reason.LOW_BATTERY, Reason.GNSS, Reason.FAULT)
-_ORDERED = (Reason.HALTED, Reason.DISARMED, Reason.ORDERED_DOWN, Reason.LEFT)
 _IDLE = (Reason.ARRIVED, Reason.WAITING, Reason.NO_INPUT, Reason.ACTING)
-_ROUTINE = (Reason.NONE, Reason.GIVING_WAY, Reason.PARTING, *_IDLE, *_ORDERED)
 
 
 class RobotList:
@@ -58,18 +52,16 @@ class RobotList:
         return [self._row(robot, name) for robot, name in enumerate(self._picture.names)]
 
     def concerns(self) -> Iterator[Concern]:
-        """Yield the conditions of all robots that are expected to run."""
-        picture, now = self._picture, self._now
+        """Yield the conditions that the frames show, or their absence. `FleetConcerns` has those of the statuses."""
+        picture = self._picture
         expected = [robot for robot, gone in enumerate(self._gone) if not gone and robot not in self._apart]
         silent = [robot for robot in expected if self._silence(robot)]
         if len(silent) == len(expected) > 1:
-            yield Concern("", "silent", "error", "no robot is heard")
+            may_be_at_work = all(robot in self._in_dead_spots for robot in silent)
+            yield Concern("", "silent", "error", "no robot is heard", patience=WAIT_S * may_be_at_work)
         else:
             missed = [robot for robot in silent if robot not in self._in_dead_spots]
             yield from (Concern(picture.names[robot], "silent", "error", self._silence(robot)) for robot in missed)
-        for robot in expected:
-            if (status := picture.fresh_status(robot, now)) is not None:
-                yield from concerns(picture.names[robot], status)
         yield from self._late()
         if picture.control.redundancy and (groups := self._groups()) > 1:
             yield Concern("", "partition", "warning", f"the maintained links form {groups} separate groups")
@@ -152,7 +144,7 @@ class RobotList:
             return "warning", "its status is not received"
         commanded = 0.0 if frame is None else math.hypot(*frame.velocity)  # m/s
         activities = [*_task_activities(status.report_of(TaskStatus)), activity_of(status, commanded)]
-        return level_of(name, status, commanded), " · ".join(activities)
+        return level_of(name, status, commanded, picture.names), " · ".join(activities)
 
     def _conduct(self, robot: int, name: str) -> dict[str, Any]:
         """Return the entries of a row that decide which orders the console offers. They need a recent status."""
@@ -221,45 +213,13 @@ def activity_of(status: Status, speed: float) -> str:
     return f"{doing}, limited by {status.held_up_by}" if status.held_up_by else doing
 
 
-def concerns(name: str, status: Status) -> Iterator[Concern]:
-    """Yield what needs attention. A stop that an operator ordered does not."""
-    state, reason = status.state, status.reason
-    if status.recorder_fault:
-        yield Concern(name, "recorder", "warning", f"the flight recorder cannot write: {status.recorder_fault}")
-    if status.internal_error and not status.faulty:
-        yield Concern(name, "internal error", "warning", status.internal_error)
-    own = [each for each in status.reports if not isinstance(each, TaskStatus | ZoneStatus)]  # those have own alarms
-    if warnings := [text for report in own for text in report.warnings()]:
-        yield Concern(name, "system", "warning", "; ".join(warnings))
-    yield from (Concern(name, "work", "error", each.alarm) for each in status.reports_of(TaskStatus) if each.alarm)
-    if state in _UNCONTROLLED:
-        yield Concern(name, state.value, "error", f"{state.value}: {status.text}")
-    elif status.faulty or (reason in _SERIOUS and state not in _UNREADY):  # a receiver has no fix at power-on
-        yield Concern(name, reason.value, "error", status.text)
-    elif state in _UNREADY and reason is not Reason.LEFT:
-        yield Concern(name, "preflight", "warning", f"not ready: {status.text}", latches=False)
-        return
-    elif _is_held_up(status):
-        yield Concern(name, "stopped", "warning", status.text)
-    if status.vehicle is not None and status.vehicle.fix is not Fix.GOOD and reason is not Reason.GNSS:
-        yield Concern(name, "fix", "warning", f"GNSS: {status.vehicle.fix.value}")
-    if status.charge is not None and status.charge < LOW and reason is not Reason.LOW_BATTERY:
-        yield Concern(name, "battery", "warning", f"battery at {status.charge:.0%}")
-
-
-def level_of(name: str, status: Status, speed: float) -> Level:
-    levels = {concern.level for concern in concerns(name, status)}
+def level_of(name: str, status: Status, speed: float, names: Collection[str]) -> Level:
+    levels = {concern.level for concern in robot_concerns(name, status, names)}
     if levels:
         return "error" if "error" in levels else "warning"
-    is_active = _moves(status, speed) or status.state not in (LifeState.IN_SWARM, *_PARKED, *_UNREADY)
+    is_active = _moves(status, speed) or status.state not in (LifeState.IN_SWARM, *_PARKED, *UNREADY)
     return "ok" if is_active else "idle"
 
 
 def _moves(status: Status, speed: float) -> bool:
     return speed > _STILL or (status.speed or 0.0) > _NOISE
-
-
-def _is_held_up(status: Status) -> bool:
-    if status.state is not LifeState.IN_SWARM:  # the driver controls a take-off or landing
-        return status.reason not in (*_ROUTINE, Reason.VEHICLE)
-    return status.is_stopped if status.reason is Reason.NONE else status.reason not in _ROUTINE

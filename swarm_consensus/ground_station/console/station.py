@@ -9,17 +9,19 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.ground_station.client.alarms import REVIEW_S, FleetConcerns
+from swarm_consensus.ground_station.client.concerns import Concern
 from swarm_consensus.ground_station.client.questions import StationPacket
 from swarm_consensus.ground_station.client.requester import AGAIN_S
 from swarm_consensus.ground_station.client.swarm_client import SwarmClient
 from swarm_consensus.ground_station.client.zones import ZoneState, zone_states
 from swarm_consensus.ground_station.console.actions import Action, ActionRequest
-from swarm_consensus.ground_station.console.alarms import Alarms, Concern
+from swarm_consensus.ground_station.console.alarms import Alarms
 from swarm_consensus.ground_station.console.ordering import OrderBook
 from swarm_consensus.ground_station.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.ground_station.console.robot_list import Checks, RobotList
 from swarm_consensus.ground_station.console.task_desk import TaskDesk
-from swarm_consensus.ground_station.console.zones import zone_concerns, zone_rows
+from swarm_consensus.ground_station.console.zones import zone_rows
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.network.kinds import FRAME, SEALED, TOLD
 from swarm_consensus.network.seal import SealError, claimed_sender
@@ -47,7 +49,6 @@ from swarm_consensus.systems.operators.public import (
 from swarm_consensus.systems.shared_log.public import LogStatus, layout_of
 from swarm_consensus.systems.tasks.public import TASKS
 
-REVIEW_S = 0.25  # s between two evaluations of the alarms
 _NAMED = 4  # robots that one explanation names
 _SEAL = "they use another kind of authentication; start the console with the robots' --seal"
 _DAMAGED = "they are malformed; check that the robots and the console run the same version"
@@ -164,6 +165,7 @@ class ConsoleStation:
         """Begin with a new client, which knows nothing of an earlier log."""
         self._client = client = SwarmClient(self._scenario, self._side, self._clock)
         client.orders.again, client.orders.on_reply = AGAIN_S, self._take_reply
+        self._fleet = FleetConcerns(self._scenario)
         has_tasks = self._scenario.mission.behaviour == TASKS
         self.tasks = TaskDesk(self._scenario, client, self._clock()) if has_tasks else None
 
@@ -272,16 +274,16 @@ class ConsoleStation:
         halted = sum(1 << robot for robot, status in self.picture.status.items() if status.reason is Reason.HALTED)
         unanswered = self.book.concerns(now, self._order_delay, halted)
         tasks = () if self.tasks is None else self.tasks.review(self.picture.running(now), now)
-        zones = zone_concerns(self._zones(now))
-        self._alarms.update([*refused, *self._list(now).concerns(), *unanswered, *tasks, *zones], now)
+        fleet = self._fleet.review(self._statuses(now), now)
+        self._alarms.update([*refused, *self._list(now).concerns(), *fleet, *unanswered, *tasks], now)
         if self._listen is not None and self.picture.is_silent(now) and now - self._renewed >= SILENT_S:
             self._ears, self._renewed = self._listen(), now
 
+    def _statuses(self, now: float) -> dict[str, Status | None]:
+        return {name: self.picture.fresh_status(robot, now) for robot, name in enumerate(self.picture.names)}
+
     def _zones(self, now: float) -> list[ZoneState]:
-        if not self._scenario.zones:
-            return []
-        statuses = {name: self.picture.fresh_status(robot, now) for robot, name in enumerate(self.picture.names)}
-        return zone_states(self._scenario.zones, statuses, self._client.tick)
+        return zone_states(self._scenario.zones, self._statuses(now), self._client.tick)
 
     def _list(self, now: float) -> RobotList:
         return RobotList(self.picture, self._refusals.senders(now), self._checks, now)

@@ -9,8 +9,8 @@ from typing import Any
 import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError
+from swarm_consensus.ground_station.client.concerns import Concern
 from swarm_consensus.ground_station.client.swarm_client import SwarmClient
-from swarm_consensus.ground_station.console.alarms import Concern
 from swarm_consensus.ground_station.console.history import ShiftHistory
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
@@ -81,12 +81,11 @@ class TaskDesk:
             self._reading, self._due, self._is_watched = self._client.board(), now, False
 
     def review(self, statuses: Mapping[str, Status], now: float) -> Iterator[Concern]:
-        """Take the recent statuses. Yield each stranded load, and once each find and each failure."""
+        """Take the recent statuses. Yield once each find and each failure."""
         self.history.observe(statuses, now)
         reports = {name: each for name, status in statuses.items() for each in status.reports_of(TaskStatus)}
         self._reported = board = TaskBoard()
         for robot, each in reports.items():
-            yield from (Concern("", text.rpartition(" at [")[0], "error", text) for text in each.stranded)  # may move
             if each.task is not None:
                 entry = board.open.setdefault(each.number, OpenTask(each.number, each.task, [], 0))
                 entry.parts.append(Part(each.progress, each.end, robot))

@@ -8,8 +8,10 @@ from typing import Any
 import msgspec
 
 from swarm_consensus import __version__
+from swarm_consensus.ground_station.client.alarms import Alarm
 from swarm_consensus.ground_station.client.zones import ZoneState
-from swarm_consensus.ground_station.gateway.forms import Committed, RequestFailure, RobotState
+from swarm_consensus.ground_station.gateway.forms import AlarmEvent, Committed, RequestFailure, RobotState
+from swarm_consensus.scenario import NamedPlace
 from swarm_consensus.systems.operators.public import CLOSE, FREE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS
 from swarm_consensus.systems.shared_log.public import LAST
 from swarm_consensus.systems.tasks.public import EVENTS, NAME, NAMES, TaskEvent, TaskSpec, TaskState
@@ -69,7 +71,18 @@ def _without_tuples(schema: Any) -> Any:
 
 
 def _schemas() -> dict[str, Any]:
-    kinds = (TaskSpec, TaskState, TaskEvent, RobotState, ZoneState, Committed, RequestFailure)
+    kinds = (
+        TaskSpec,
+        TaskState,
+        TaskEvent,
+        Alarm,
+        AlarmEvent,
+        NamedPlace,
+        RobotState,
+        ZoneState,
+        Committed,
+        RequestFailure,
+    )
     schemas = msgspec.json.schema_components(kinds, ref_template=_PREFIX + "{name}")[1]
     for name in ("TaskSpec", "StopSpec", "SurveySpec", "SearchSpec"):
         schemas[name]["additionalProperties"] = False
@@ -96,11 +109,13 @@ def _events() -> dict[str, Any]:
         {"name": "after", "in": "query", "schema": number, "description": f"{after} Default: the newest."},
         {"name": "Last-Event-ID", "in": "header", "schema": number, "description": f"{after} It overrides `after`."},
         {"name": "follow", "in": "query", "schema": follow, "description": "false: end after the newest event."},
+        {"name": "alarms", "in": "query", "schema": follow, "description": "false: only the events of tasks."},
     ]
-    data = {"type": "string", "contentMediaType": "application/json", "contentSchema": {"$ref": f"{_PREFIX}TaskEvent"}}
-    event = {"type": "object", "properties": {"id": {"type": "string"}, "data": data}}
+    content = {"anyOf": [{"$ref": f"{_PREFIX}TaskEvent"}, {"$ref": f"{_PREFIX}AlarmEvent"}]}
+    data = {"type": "string", "contentMediaType": "application/json", "contentSchema": content}
+    event = {"type": "object", "properties": {"event": {"type": "string"}, "id": {"type": "string"}, "data": data}}
     stream = _response("Server-sent events. Each `id` is a number.", "text/event-stream", event)
-    text = f"Follow the events of tasks. The last {EVENTS:,} are kept."
+    text = f"Follow the events of tasks, of which the last {EVENTS:,} are kept, and the alarms."
     return {"get": _operation("follow_events", text, {200: stream}, 400, 503, parameters=parameters)}
 
 
@@ -132,6 +147,8 @@ def description() -> dict[str, Any]:
         "/tasks/{name}": named | _tasks(),
         "/robots": {"get": _operation("list_robots", "List the robots.", {200: _json("RobotState", "Each.", True)})},
         **{f"/robots/{{name}}/{order}": named | {"post": _order(order)} for order in ROBOT_ORDERS},
+        "/alarms": {"get": _operation("list_alarms", "List the alarms.", {200: _json("Alarm", "Each.", True)})},
+        "/places": {"get": _operation("list_places", "List the places.", {200: _json("NamedPlace", "Each.", True)})},
         "/zones": {"get": _operation("list_zones", "List the zones.", {200: _json("ZoneState", "Each.", True)})},
         **{f"/zones/{{name}}/{order}": named | {"post": _zone_order(order)} for order in ZONE_ORDERS},
         "/events": _events(),

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from collections.abc import Iterator, Mapping
+from typing import Any, Literal, TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
 from swarm_consensus.errors import UNREADABLE, InputError
+from swarm_consensus.ground_station.client.alarms import Alarm
+from swarm_consensus.ground_station.client.concerns import is_fit
+from swarm_consensus.ground_station.client.swarm_client import SwarmClient
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.systems.tasks.public import TaskStatus, read_submission
 
@@ -14,6 +19,7 @@ BODY = 32_768  # most bytes of a request's body
 NESTING = 16  # most levels of its objects and arrays
 RATE, BURST = 100, 1000  # requests per second, and at once
 LISTENERS = 64  # to /events at a time
+Alarms: TypeAlias = Mapping[tuple[str, str, str], Alarm]
 
 
 class RequestFailure(msgspec.Struct, frozen=True):
@@ -24,7 +30,7 @@ class RequestFailure(msgspec.Struct, frozen=True):
 
 
 class RobotState(msgspec.Struct, frozen=True):
-    """A robot, by its last status. Of one that is not `heard`, only the name is known."""
+    """A robot, by its last status. One that is not `heard` keeps its last position, charge, task and load."""
 
     name: str
     heard: bool
@@ -33,9 +39,25 @@ class RobotState(msgspec.Struct, frozen=True):
     activity: str = ""  # idle, travelling, staying, acting, surveying, waiting, charging or paused
     task: str = ""
     load: str = ""  # the task whose load is on board
-    alarm: str = ""  # what a person must do
+    alarm: str = ""  # the texts of its alarms
     charge: float | None = None  # 0 to 1
     position_m: list[float] = []  # x and y
+    reason: str = ""  # why it is not under way, as a code
+    age_s: float | None = None  # of the status; null if it has never been heard
+
+
+class AlarmEvent(msgspec.Struct, frozen=True):
+    """An alarm has been raised or has ended. It has the keys of a task's event, so that one parser reads both."""
+
+    number: int  # of the last event of a task in this stream
+    time_s: float
+    kind: Literal["alarm", "alarm_ended"]
+    robot: str  # the first that it concerns
+    detail: str  # its text
+    alarm: Alarm
+    task: str = ""
+    stop: int | None = None
+    data: dict[str, Any] = {}
 
 
 class Committed(msgspec.Struct, frozen=True):
@@ -44,13 +66,34 @@ class Committed(msgspec.Struct, frozen=True):
     entry: int  # of the log
 
 
-def robot_state(name: str, status: Status | None) -> RobotState:
-    work = None if status is None else status.report_of(TaskStatus)
-    if status is None or work is None:
-        return RobotState(name, status is not None)
-    task, place = "" if work.task is None else work.task.name, status.reference.round(2).tolist()
-    doing = status.text, work.activity, task, work.load, work.alarm
-    return RobotState(name, True, not work.out_of_service, *doing, status.charge, place[:2])
+def robot_states(client: SwarmClient) -> list[RobotState]:
+    alarms, states = list(client.watch.alarms.values()), []
+    for name, recent in client.statuses().items():
+        state = RobotState(name, recent is not None, alarm="; ".join(e.text for e in alarms if name in e.robots))
+        if (last := client.last_status(name)) is not None:
+            state = _with_status(state, *last)
+        states.append(state)
+    return states
+
+
+def _with_status(state: RobotState, status: Status, age: float) -> RobotState:
+    work, place = status.report_of(TaskStatus), status.reference.round(2).tolist()
+    state = replace(state, charge=status.charge, position_m=place[:2], age_s=round(age, 1))
+    if work is not None:
+        state = replace(state, task="" if work.task is None else work.task.name, load=work.load)
+    if not state.heard:
+        return state
+    in_service = work is not None and not work.out_of_service and is_fit(status)
+    activity = "" if work is None else work.activity
+    return replace(state, in_service=in_service, status=status.text, activity=activity, reason=status.reason.value)
+
+
+def alarm_events(told: Alarms, raised: Alarms, number: int, time_s: float) -> Iterator[AlarmEvent]:
+    """Yield the changes from the alarms that a listener was `told` to those that are `raised` at a time."""
+    for alarm in (each for key, each in told.items() if key not in raised):
+        yield AlarmEvent(number, time_s, "alarm_ended", next(iter(alarm.robots), ""), alarm.text, alarm)
+    for alarm in (each for key, each in raised.items() if key not in told):
+        yield AlarmEvent(number, alarm.since_s, "alarm", next(iter(alarm.robots), ""), alarm.text, alarm)
 
 
 def read_task_body(name: str, body: bytes) -> dict[str, Any]:

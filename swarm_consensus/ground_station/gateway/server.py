@@ -32,10 +32,12 @@ from swarm_consensus.ground_station.gateway.forms import (
     BURST,
     LISTENERS,
     RATE,
+    Alarms,
     Committed,
     RequestFailure,
+    alarm_events,
     read_task_body,
-    robot_state,
+    robot_states,
 )
 from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.systems.operators.public import CLOSE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS
@@ -75,6 +77,7 @@ class GatewayServer:
     def __init__(self, client: SwarmClient, token: str, clock: Callable[[], float] = time.monotonic) -> None:
         self._client = client
         client.follow_events()
+        client.follow_alarms()
         self._token = token.encode()
         self._clock = clock
         self._allowance, self._counted = float(BURST), clock()
@@ -92,6 +95,8 @@ class GatewayServer:
         app.router.add_get("/robots", self._robots, allow_head=False)
         for order in ROBOT_ORDERS:
             app.router.add_post(f"/robots/{{name:[^/]+}}/{order}", partial(self._command, order))
+        app.router.add_get("/alarms", self._alarms, allow_head=False)
+        app.router.add_get("/places", self._places, allow_head=False)
         app.router.add_get("/zones", self._zones, allow_head=False)
         for order in ZONE_ORDERS:
             app.router.add_post(f"/zones/{{name:[^/]+}}/{order}", partial(self._order_zone, order))
@@ -147,7 +152,13 @@ class GatewayServer:
         return _json(result.task, 201 if result.is_new else 200)
 
     async def _robots(self, _: web.Request) -> web.Response:
-        return _json([robot_state(*each) for each in self._client.statuses().items()])
+        return _json(robot_states(self._client))
+
+    async def _alarms(self, _: web.Request) -> web.Response:
+        return _json(list(self._client.watch.alarms.values()))
+
+    async def _places(self, _: web.Request) -> web.Response:
+        return _json(list(self._client.places))
 
     async def _command(self, order: str, request: web.Request) -> web.Response:
         task = None if order == "suspend" else request.query.get("task", "")  # a client may repeat it at any time
@@ -184,8 +195,7 @@ class GatewayServer:
     async def _events(self, request: web.Request) -> web.StreamResponse:
         given = {"after": request.query.get("after"), "Last-Event-ID": request.headers.get("Last-Event-ID")}
         numbers = [_number(field, text) for field, text in given.items() if text is not None]
-        if (follow := request.query.get("follow", "true")) not in ("true", "false"):
-            raise InputError([f"follow is {follow!r}, must be true or false"])
+        follows, has_alarms = _switch(request, "follow"), _switch(request, "alarms")
         if self._listeners >= LISTENERS:
             raise BusyError(f"{LISTENERS} clients listen to the events, which is the limit; start another gateway")
         self._listeners += 1
@@ -194,18 +204,26 @@ class GatewayServer:
             response = web.StreamResponse(headers=_HEADERS | {"Content-Type": "text/event-stream"})
             with suppress(ConnectionError):
                 await response.prepare(request)
-                await self._stream(request, response, cursor, follow == "true")
+                await self._stream(request, response, cursor, follows, has_alarms)
             return response
         finally:
             self._listeners -= 1
 
-    async def _stream(self, request: web.Request, response: web.StreamResponse, cursor: Cursor, follows: bool) -> None:
+    async def _stream(
+        self, request: web.Request, response: web.StreamResponse, cursor: Cursor, follows: bool, has_alarms: bool
+    ) -> None:
         """Each listener reads at its own pace from the shared copy, so none holds up another."""
         first, idle = f"id: {cursor.after}\n\n".encode(), 0.0  # so that a client resumes here even without an event
+        told: Alarms = {}
         while not self._is_closing and request.transport is not None:
             events = self._client.events(cursor)
             lines = [b"id: %d\ndata: %b\n\n" % (each.number, msgspec.json.encode(as_written(each))) for each in events]
-            if first or events or idle >= ALIVE_S:
+            if has_alarms and cursor.after >= cursor.end:
+                raised = self._client.watch.alarms
+                changes = alarm_events(told, raised, cursor.after, self._client.time_s)
+                lines += [b"event: alarm\nid: %d\ndata: %b\n\n" % (e.number, msgspec.json.encode(e)) for e in changes]
+                told = raised
+            if first or lines or idle >= ALIVE_S:
                 try:
                     await asyncio.wait_for(response.write(first + b"".join(lines) or b":\n\n"), STALLED_S)
                 except asyncio.TimeoutError:
@@ -216,6 +234,12 @@ class GatewayServer:
             idle += POLL_S
             await asyncio.sleep(0.0 if events else POLL_S)
         return None
+
+
+def _switch(request: web.Request, field: str) -> bool:
+    if (text := request.query.get(field, "true")) not in ("true", "false"):
+        raise InputError([f"{field} is {text!r}, must be true or false"])
+    return text == "true"
 
 
 def _number(field: str, text: str, meaning: str = "the number of an event, or 0 for all") -> int:

@@ -272,11 +272,11 @@ class TasksComponent(SystemComponent):
 
     def status(self) -> Mapping[str, Any]:
         board, execution, deck = self.board, self._worker.execution, self._deck.state
-        stranded = [
-            f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}"
+        stranded = {
+            part.robot: f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}"
             for entry, part in board.held.values()
             if part.stranded
-        ]
+        }
         report = TaskStatus(
             self._worker.activity,
             triggers=self._trigger_count,
@@ -285,7 +285,9 @@ class TasksComponent(SystemComponent):
             failed=board.counts["failed"],
             cancelled=board.counts["cancelled"],
             outcomes=self._outcomes(),
-            stranded=tuple(stranded[:SHOWN]),
+            stranded=tuple(stranded.values())[:SHOWN],
+            stranded_on=tuple(stranded)[:SHOWN],
+            action_error=self._deck.recent_error,
             load=deck.load,
             out_of_service=self._worker.out_of_service,
             alarm=self._alarm(),

@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 from msgspec import structs
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.ground_station.client.concerns import BLOCKED_S, RAISE_S, SETTLE_S
 from swarm_consensus.ground_station.console.actions import Action, ActionField, ActionRequest
-from swarm_consensus.ground_station.console.alarms import RAISE_S, SETTLE_S
 from swarm_consensus.ground_station.console.ordering import UNANSWERED_S
 from swarm_consensus.ground_station.console.picture import SILENT_S
 from swarm_consensus.ground_station.console.station import ConsoleStation
@@ -116,7 +116,7 @@ def test_the_activity_and_level_of_a_robot_whose_setpoint_stands(
 ) -> None:
     air = Airwaves()
     air.speed, air.status[0] = 0.0, replace(MOVING, **changes)
-    lists = air.run(SILENT_S + RAISE_S + 0.5, every=10)
+    lists = air.run(SILENT_S + (BLOCKED_S if air.status[0].reason is Reason.BLOCKED else RAISE_S) + 0.5, every=10)
     assert (lists["robots"][0]["activity"], lists["robots"][0]["level"]) == (activity, level)
     assert [alarm["level"] for alarm in lists["alarms"]] == ([level] if level in ("warning", "error") else [])
 
@@ -137,7 +137,7 @@ def test_an_alarm_stays_until_it_has_ended_and_is_acknowledged() -> None:
         return [(each["id"], each["active"], each["acknowledged"]) for each in air.run(seconds)["alarms"]]
 
     assert alarms(MOVING, SILENT_S) == []
-    assert alarms(replace(MOVING, reason=Reason.BLOCKED), RAISE_S - 1.0) == []  # too short for a warning
+    assert alarms(replace(MOVING, reason=Reason.ALONE), RAISE_S - 1.0) == []  # too short for a warning
     ((first, *_),) = alarms(failsafe, 0.5)
     assert alarms(MOVING, 2 * SETTLE_S) == [(first, False, False)]
     air.station.acknowledge([first])

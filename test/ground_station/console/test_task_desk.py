@@ -12,7 +12,7 @@ import numpy as np
 import pytest
 from ground_station.console.task_world import task_world
 
-from swarm_consensus.ground_station.console.alarms import SETTLE_S
+from swarm_consensus.ground_station.client.concerns import SETTLE_S
 from swarm_consensus.ground_station.console.station import ConsoleStation
 from swarm_consensus.ground_station.play.session import Session
 from swarm_consensus.network.frame import Frame, encode, pack_ids

@@ -14,6 +14,7 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.tasks.model.actions import ActionResult, TaskAction
+from swarm_consensus.systems.tasks.model.commands import shortened
 from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD, handling_of
 from swarm_consensus.utilities.receipts import Receipt, is_durable
 
@@ -24,6 +25,7 @@ MISSES = 3  # pictures in a row that are not confirmed, after which the camera c
 NO_PICTURES = f"its camera has missed {MISSES} pictures in a row"  # why such a robot has left service
 _LOADED_AFTER = {LOAD: True, UNLOAD: False}
 ABORT_S = 10.0  # without an answer to an abort, after which an operator may override it
+ERROR_S = 2.0  # for which the status has the error of an action; nodes send it twice a second
 UNKNOWN = "(unknown)"  # the load of a robot whose file cannot be read
 
 
@@ -63,6 +65,8 @@ class Deck:
         self._is_damaged = state is None or not 1 <= state.version <= VERSION
         self.state = DeckState() if state is None or self._is_damaged else replace(state, version=VERSION)
         self.failure: tuple[TaskAction, ActionResult] | None = None
+        self._error = "", 0  # of the last action that has failed, and the tick up to which it is shown
+        self._error_ticks = round(ERROR_S * rate)
         self._receipt: Receipt = None
         self._is_saved = True
         self._tick = -1
@@ -111,6 +115,11 @@ class Deck:
         action = self.state.action
         return action is not None and action.abort and self._tick > self._aborted_at + self._patience
 
+    @property
+    def recent_error(self) -> str:
+        text, until = self._error
+        return text if self._tick <= until else ""
+
     def start(self, action: TaskAction) -> None:
         self._change(action=action)
 
@@ -152,6 +161,9 @@ class Deck:
     def _end(self, action: TaskAction, result: ActionResult, is_done: bool, is_loaded: bool) -> None:
         state = self.state
         self.failure = None if is_done else (action, result)
+        if not is_done:
+            text = f"{action.action!r} of {action.task} has failed: {shortened(result.error)}"
+            self._error = text, self._tick + self._error_ticks
         was_assumed = state.is_load_assumed if state.load else is_done
         is_assumed = was_assumed if result.loaded is None else not result.loaded
         self._change(

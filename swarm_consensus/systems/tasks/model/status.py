@@ -50,6 +50,8 @@ class TaskStatus(StatusReport):
     out_of_service: str = ""  # why it takes no tasks until it is reinstated
     alarm: str = ""  # what an operator must do
     pictures: tuple[Picture, ...] = ()  # those of the last seconds, oldest first
+    stranded_on: tuple[str, ...] = ()  # the robot of each sentence in `stranded`
+    action_error: str = ""  # the executor's answer to an action that has failed in the last seconds
 
     def entries(self) -> dict[str, str]:
         name = "" if self.task is None else self.task.name
