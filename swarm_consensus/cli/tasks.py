@@ -1,4 +1,4 @@
-"""``swarm task``: adds, cancels, redirects and lists tasks, and takes robots in and out of service."""
+"""``swarm task``: adds, changes, cancels and lists tasks, and takes robots in and out of service."""
 
 # ruff: noqa: PLC0415 - lazy imports keep --help fast, and ROS is optional
 
@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import argparse
 import sys
+import time
 from collections.abc import Sequence
 from functools import partial
 from operator import methodcaller
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
     from swarm_consensus.scenario import Scenario
 
 _PLACE = "the name of a place, or X,Y[,Z] in m"
+_UNIX_S = 1e9  # a later time of the robots is Unix time; an earlier one counts from the start of a simulation
 _ROBOT_ORDERS = {
     "suspend": "take a robot out of service",
     "reinstate": "put a robot back into service",
@@ -44,6 +46,7 @@ def add_task(subcommands: Any) -> None:
         "--stop", dest="stops", action="append", type=_stop, metavar="PLACE[:ACTION]", help=_PLACE + "; repeatable"
     )
     add.add_argument("--priority", type=int, metavar="N", help="higher goes first (default: 0)")
+    add.add_argument("--due", dest="due_s", type=float, metavar="S", help="seconds within which it should be done")
     add.add_argument("--to", dest="robots", nargs="+", metavar="ROBOT", help="robots or groups that may do it")
     add.set_defaults(command=_add)
     cancel = actions.add_parser("cancel", help="cancel open tasks of a running swarm")
@@ -53,11 +56,15 @@ def add_task(subcommands: Any) -> None:
     redirect.add_argument("name", metavar="NAME", help="name of the task")
     redirect.add_argument("place", type=_place, metavar="PLACE", help=_PLACE)
     redirect.set_defaults(command=_redirect)
+    prioritise = actions.add_parser("prioritise", help="change the priority of an open task")
+    prioritise.add_argument("name", metavar="NAME", help="name of the task")
+    prioritise.add_argument("priority", type=int, metavar="N", help="-100 to 100; higher goes first")
+    prioritise.set_defaults(command=_prioritise)
     senders = [actions.add_parser(name, help=text) for name, text in _ROBOT_ORDERS.items()]
     for each in senders:
         each.add_argument("addressee", metavar="ROBOT", help="name of the robot")
         each.set_defaults(command=_order)
-    for each in (add, cancel, redirect, *senders):
+    for each in (add, cancel, redirect, prioritise, *senders):
         each.add_argument("--operator", default="", metavar="NAME", help="signs, if the world has operators")
         add_sender(each, "robot that takes unsigned requests (default: any); in a simulation, also signed ones")
     shown = actions.add_parser("list", help="show the open and the recent tasks of a run or of a running robot")
@@ -96,7 +103,8 @@ def _contents(args: argparse.Namespace) -> dict[str, Any]:
     from swarm_consensus.scenario.syntax.text import read
     from swarm_consensus.systems.tasks.public import read_deliveries
 
-    given = {key: value for key in ("name", "stops", "priority", "robots") if (value := vars(args)[key]) is not None}
+    keys = "name", "stops", "priority", "due_s", "robots"
+    given = {key: value for key in keys if (value := vars(args)[key]) is not None}
     if bool(given) == (args.file is not None):
         raise InputError(["give either a file of tasks, or --name with one --stop for each stop"])
     if not given and Path(args.file).suffix.lower() in (".csv", ".tsv"):
@@ -160,6 +168,14 @@ def _redirect(args: argparse.Namespace) -> int:
     return _send(args, scenario, "redirect", [request], [signed])
 
 
+def _prioritise(args: argparse.Namespace) -> int:
+    from swarm_consensus.systems.tasks.public import TaskValidator
+
+    scenario, request = _world(args.scenario), {"name": args.name, "priority": args.priority}
+    signed = f"prioritise {args.name}", methodcaller("prioritise", TaskValidator(scenario).prioritisation(request))
+    return _send(args, scenario, "prioritise", [request], [signed])
+
+
 def _order(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.checks.fields import unknown_problems
     from swarm_consensus.scenario.roster import robot_names
@@ -210,22 +226,26 @@ def _send(
 def _list(args: argparse.Namespace) -> int:
     import msgspec
 
+    from swarm_consensus.scenario.reading.find import load
     from swarm_consensus.systems.shared_log.public import believed
     from swarm_consensus.systems.tasks.public import as_written, board_from, read_board, rows, tasks_table
 
-    def show(board: Any) -> None:
+    def show(board: Any, scenario: Scenario, is_running: bool) -> None:
+        rate = scenario.control.rate_hz
+        now = time.time() if is_running and board.now / rate > _UNIX_S else None
         if args.json:
-            sys.stdout.write(msgspec.json.encode([as_written(row) for row in rows(board)]).decode() + "\n")
+            sys.stdout.write(msgspec.json.encode([as_written(row) for row in rows(board, rate, now)]).decode() + "\n")
         else:
-            print_tables(tasks_table(board))
+            print_tables(tasks_table(board, rate, now))
 
     if not is_live(args, also=("swarm",)):
-        show(read_board(args.source, args.keys and Path(args.keys), args.swarm or ""))
+        board = read_board(args.source, args.keys and Path(args.keys), args.swarm or "")
+        show(board, load(Path(args.source) / "world.yaml"), False)
         return SUCCESS
-    _world(args.live)
+    scenario = _world(args.live)
     reply = query(args, args.source, "tasks")
     with believed(reply):
-        show(board_from(reply.asker.state))
+        show(board_from(reply.asker.state), scenario, True)
     if not args.json:
         print_status(reply)
     return SUCCESS

@@ -72,6 +72,7 @@ export function drawTasks(pen, tasks) {
   const labels = [];
   const label = (key, text, place, more) => labels.push({ key, text, at: pen.view.pixel(...place), radius: 6, rank: RANK.dock, colour: TASK, ...more });
   for (const { name, state, share_done: share, stops: all, polygon_m: outline, holes_m: holes } of tasks) {
+    if (["done", "failed", "cancelled"].includes(state)) continue;
     const isHeld = state !== "waiting";
     const ahead = all.slice(Math.round(share * all.length)).map((stop) => stop.at_m);
     const style = { stroke: TASK, width: isHeld ? 1.5 : 1, dash: isHeld ? [] : [4, 4] };

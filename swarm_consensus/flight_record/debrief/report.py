@@ -29,6 +29,7 @@ from swarm_consensus.evaluation.series import series_of
 from swarm_consensus.evaluation.sorties import SortieJudge
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.flight_record.debrief.sorties import AIRBORNE, RecordedSortie
+from swarm_consensus.flight_record.debrief.tasks import EndingJudge
 from swarm_consensus.flight_record.debrief.track import PositionSource, Provenance, Timeline
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.run.folder import create_folder, logging_to
@@ -89,7 +90,8 @@ class EstimateMonitor(Monitor):
         scenario, tell = self.scenario, self.add_event
         flights = [FlightJudge(scenario, robots, tell)] if any(robot.model.dims == 3 for robot in robots) else []
         orders = OPERATORS.judges(scenario, robots, tell)
-        shift = TASKS.status_judges(scenario, robots) if scenario.mission.behaviour == "tasks" else ()
+        has_tasks = scenario.mission.behaviour == "tasks"
+        shift = (EndingJudge(robots, tell), *TASKS.status_judges(scenario, robots)) if has_tasks else ()
         return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders, *shift
 
     def _measure(self, *batch: Any) -> None:

@@ -23,7 +23,7 @@ _NO_WORK = TaskStatus("idle")
 
 
 @dataclass(slots=True)
-class _Progress:
+class _Headway:
     """Times are in s."""
 
     status: Status  # the latest
@@ -82,7 +82,7 @@ class StandstillWatch:
     """Callers pass the time, s."""
 
     def __init__(self) -> None:
-        self._robots: dict[str, _Progress] = {}
+        self._robots: dict[str, _Headway] = {}
 
     def is_charging(self, name: str, now: float) -> bool:
         """Return whether a robot's state of charge is rising."""
@@ -101,7 +101,7 @@ class StandstillWatch:
         heard = {}
         for name, status in statuses.items():
             if status is not None:
-                own = heard[name] = self._robots.setdefault(name, _Progress(status, now, tuple(status.reference)))
+                own = heard[name] = self._robots.setdefault(name, _Headway(status, now, tuple(status.reference)))
                 has_to_wait = stop_class(status, statuses) is StopClass.WAIT or status.reason is Reason.BLOCKED
                 own.update(name, status, has_to_wait, now)
         # the robots for which one waits, by the `detail` of its status
@@ -117,7 +117,7 @@ class StandstillWatch:
                 yield Concern(name, "standstill", "warning", text, patience=0.0)
 
     def _queue_moves(
-        self, name: str, heard: Mapping[str, _Progress], ahead: Mapping[str, Sequence[str]], now: float
+        self, name: str, heard: Mapping[str, _Headway], ahead: Mapping[str, Sequence[str]], now: float
     ) -> bool:
         """Return whether any robot for which this one waits, directly or through others, gets on."""
         if heard[name].wants_charge and any(self.is_charging(other, now) for other in heard if other != name):
@@ -128,12 +128,12 @@ class StandstillWatch:
         return any(_gets_on(heard[other], now) for other in queue[1:])
 
 
-def _gets_on(robot: _Progress, now: float) -> bool:
+def _gets_on(robot: _Headway, now: float) -> bool:
     is_busy = robot.worked == now and robot.patience > WAIT_S and robot.stood < robot.patience
     return is_busy or now - robot.advanced < WAIT_S - _GAP_S
 
 
-def _doing(robot: _Progress) -> str:
+def _doing(robot: _Headway) -> str:
     status, work = robot.status, robot.work
     if status.is_stopped or status.reason is Reason.WAITING:
         return status.text

@@ -40,18 +40,23 @@ from swarm_consensus.systems.tasks.public import (
     NAME,
     OPEN,
     Lookup,
+    OpenTask,
     StoredTask,
     TaskBoard,
+    TaskCourse,
     TaskEvent,
+    TaskOutcome,
     TaskState,
+    TaskSummary,
     TaskValidator,
     board_from,
     cancellation,
     content_of,
     name_is_taken,
-    read_data,
+    prioritisation,
     redirection,
     state_of,
+    summary_of,
     title_of,
 )
 
@@ -64,6 +69,11 @@ _lookup_decoder = msgspec.msgpack.Decoder(Lookup)
 def _can_be_a_name(text: str) -> bool:
     """A lone surrogate stands for a byte that is not UTF-8."""
     return len(text) <= NAME and not any("\ud800" <= each <= "\udfff" for each in text)
+
+
+def _summaries(board: TaskBoard) -> list[TaskSummary]:
+    tasks: list[OpenTask | TaskOutcome] = [*board.open.values(), *reversed(board.outcomes)]
+    return [summary_of(board, each) for each in tasks]
 
 
 class Submitted(NamedTuple):
@@ -175,28 +185,42 @@ class SwarmClient:
         if found.task is None or not found.is_certain:
             ruling = yield from self._batches.submit(task)
             if ruling.allowed:
-                return Submitted(TaskState(task.name, "waiting", data=read_data(task.data)), True)
+                course = TaskCourse(task.priority, task.stops, 0, task.data, task.due_s)
+                return Submitted(self._state(TaskSummary(task.name, "waiting", course=course)), True)
             found = yield from self._look_up(task.name, ruling.index)
-        if (state := found.state) is None:
+        if found.task is None:
             assert ruling is not None
             is_busy = ruling.why.startswith(f"{OPEN} tasks are open") or name_is_taken(task.name).startswith(ruling.why)
             raise BusyError(ruling.why) if is_busy else InputError([ruling.why])
         if found.content != content_of(task):
             raise ConflictError(f"task {task.name!r} exists with other content; repeat that, or choose another name")
-        return Submitted(state, False)
+        return Submitted((yield from self._whole_state(found)), False)
 
-    def find(self, name: str) -> Future[TaskState]:
-        return self._start(self._find(name))
+    def _state(self, task: TaskSummary) -> TaskState:
+        return state_of(task, self._rate, self.time_s)
+
+    def _whole_state(self, found: Lookup, index: int = 0) -> Steps[TaskState]:
+        """Return the state in an answer. Stops that it lacks come from a board that has the log entry `index`."""
+        assert found.task is not None
+        if not found.lacks_stops:
+            return self._state(found.task)
+        listed = _summaries((yield from self._read_board(index or (yield from self._questions.commit_index()))))
+        return self._state(next((each for each in listed if each.name == found.task.name), found.task))
+
+    def find(self, name: str, index: int = 0) -> Future[TaskState]:
+        """Read a task's state, which then includes the log entry `index`, such as that of a `Ruling`."""
+        return self._start(self._find(name, index))
 
     def _find(self, name: str, index: int = 0) -> Steps[TaskState]:
         """Any robot may report a task. That there is none needs a replica that a leader has confirmed as current."""
-        task = None
+        found = Lookup(None)
         if _can_be_a_name(name):
-            task = (yield from self._look_up(name, index, is_final=False)).state
-            task = task or (yield from self._look_up(name, (yield from self._questions.commit_index()))).state
-        if task is None:
+            found = yield from self._look_up(name, index, is_final=False)
+            if found.task is None:
+                found = yield from self._look_up(name, (yield from self._questions.commit_index()))
+        if found.task is None:
             raise NotFoundError(f"the swarm knows no task named {name[: 2 * NAME]!r}")
-        return task
+        return (yield from self._whole_state(found, index))
 
     def _look_up(self, name: str, index: int = 0, is_final: bool = True) -> Steps[Lookup]:
         """Ask a robot that has applied the log entry `index`. If the answer `is_final`, the robot must be certain."""
@@ -224,6 +248,10 @@ class SwarmClient:
         """Move the last stop of a task to that of `moved`, which is from `validator.redirection`."""
         return self._start(self._allowed(redirection(moved), title_of(redirection(moved))))
 
+    def prioritise(self, changed: StoredTask) -> Future[Ruling]:
+        """Give an open task the priority of `changed`, which is from `validator.prioritisation`."""
+        return self._start(self._allowed(prioritisation(changed), title_of(prioritisation(changed))))
+
     def _allowed(self, given: Order, title: str) -> Steps[Ruling]:
         ruling = yield from self.orders.order(given, title)
         if not ruling.allowed:
@@ -240,7 +268,7 @@ class SwarmClient:
     def _read_tasks(self) -> Steps[list[TaskState]]:
         self._board = None  # a later caller must see what has happened since
         board = yield from self._read_board((yield from self._questions.commit_index()))
-        return [*map(state_of, board.open.values()), *map(state_of, reversed(board.outcomes))]
+        return list(map(self._state, _summaries(board)))
 
     def board(self) -> Future[TaskBoard]:
         """Read a robot's task board, also without a quorum."""

@@ -23,6 +23,7 @@ from swarm_consensus.systems.tasks.public import (
     TaskStatus,
     at,
     cancellation,
+    prioritisation,
     read_submission,
     redirection,
     rows,
@@ -43,6 +44,7 @@ class TaskDesk:
         self.board: TaskBoard | None = None
         self.history = ShiftHistory(scenario, client, now)
         self._client = client
+        self._rate = scenario.control.rate_hz
         self._is_signed = bool(scenario.operators)
         self._is_watched = False  # a page has shown the queue since the last reading began
         self._reading: Future[TaskBoard] | None = None
@@ -54,7 +56,7 @@ class TaskDesk:
     def order(self, action: str, text: str, robots: Sequence[str]) -> tuple[str, Order]:
         """Return a task's name and the order that concerns it; raise `InputError` if it is invalid.
 
-        `text` is the task or the redirection in JSON, or the name to cancel.
+        `text` is the task or its change in JSON, or the name to cancel.
         Without operators, the order's data is JSON too.
         """
         try:
@@ -65,6 +67,8 @@ class TaskDesk:
             order = cancellation(text)
         elif action == "redirect":
             order = redirection(self._client.validator.redirection(content))
+        elif action == "prioritise":
+            order = prioritisation(self._client.validator.prioritisation(content))
         else:
             content |= {"robots": list(robots)} if robots else {}
             order = submission(task := self._client.validator.parse_live(content))
@@ -101,7 +105,11 @@ class TaskDesk:
         board, self._is_watched = self.board or self._reported, True
         if board is not self._shown[0]:
             counts = {"open": len(board.open), **board.counts} if self.board else {}
-            queue = {"rows": rows(board), "counts": counts, "problem": "" if self.board else _PARTIAL}
+            queue = {
+                "rows": rows(board, self._rate, self._client.time_s),
+                "counts": counts,
+                "problem": "" if self.board else _PARTIAL,
+            }
             self._shown = board, self._shown[1] if queue == self._shown[1] else queue
         return self._shown[1]
 

@@ -102,6 +102,27 @@ def _tasks() -> dict[str, Any]:
     }
 
 
+def _amendment(order: str, text: str, schema: Mapping[str, Any]) -> dict[str, Any]:
+    closed = {"type": "object", "additionalProperties": False, **schema}
+    body = {"required": True, "content": _response("", "application/json", closed)["content"]}
+    changed = {200: _json("TaskState", "The log has the change.")}
+    return {"post": _operation(f"{order}_task", text, changed, 400, 403, 404, 409, 413, 503, requestBody=body)}
+
+
+def _amendments(named: Mapping[str, Any]) -> dict[str, Any]:
+    point = {"type": "array", "items": {"type": "number"}, "minItems": 2, "maxItems": 3}
+    place = {"properties": {"place": {"type": "string"}, "at_m": point}}
+    priority = {"type": "integer", "minimum": -100, "maximum": 100}
+    orders: dict[str, tuple[str, dict[str, Any]]] = {
+        "redirect": ("Move the last stop of an open task to `place` or `at_m`.", place),
+        "prioritise": (
+            "Change an open task's priority.",
+            {"properties": {"priority": priority}, "required": ["priority"]},
+        ),
+    }
+    return {f"/tasks/{{name}}/{order}": {**named, **_amendment(order, *each)} for order, each in orders.items()}
+
+
 def _events() -> dict[str, Any]:
     number, after = {"type": "integer", "minimum": 0, "maximum": LAST}, "The number of the last event that you have."
     follow = {"type": "boolean", "default": True}
@@ -145,6 +166,7 @@ def description() -> dict[str, Any]:
     paths = {
         "/tasks": {"get": _operation("list_tasks", listing, {200: _json("TaskState", "The tasks.", True)}, 503)},
         "/tasks/{name}": named | _tasks(),
+        **_amendments(named),
         "/robots": {"get": _operation("list_robots", "List the robots.", {200: _json("RobotState", "Each.", True)})},
         **{f"/robots/{{name}}/{order}": named | {"post": _order(order)} for order in ROBOT_ORDERS},
         "/alarms": {"get": _operation("list_alarms", "List the alarms.", {200: _json("Alarm", "Each.", True)})},

@@ -7,7 +7,7 @@ import hmac
 import re
 import time
 from collections.abc import Awaitable, Callable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
 from typing import Any
@@ -40,9 +40,9 @@ from swarm_consensus.ground_station.gateway.forms import (
     robot_states,
 )
 from swarm_consensus.scenario.limits import shortened
-from swarm_consensus.systems.operators.public import CLOSE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS
+from swarm_consensus.systems.operators.public import CLOSE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS, Ruling
 from swarm_consensus.systems.shared_log.public import LAST
-from swarm_consensus.systems.tasks.public import as_written
+from swarm_consensus.systems.tasks.public import StoredTask, TaskValidator, as_written
 
 POLL_S = 0.05  # between two looks of a listener at the events
 ALIVE_S = 15.0  # between two comments in a stream without events, which reveal a listener that has gone
@@ -91,6 +91,8 @@ class GatewayServer:
         app.router.add_put(task, self._submit)
         app.router.add_get(task, partial(self._reply, client.find), allow_head=False)
         app.router.add_delete(task, partial(self._reply, client.cancel))
+        app.router.add_post(f"{task}/redirect", partial(self._amend, TaskValidator.redirection, client.redirect))
+        app.router.add_post(f"{task}/prioritise", partial(self._amend, TaskValidator.prioritisation, client.prioritise))
         app.router.add_get("/tasks", partial(self._reply, client.tasks), allow_head=False)
         app.router.add_get("/robots", self._robots, allow_head=False)
         for order in ROBOT_ORDERS:
@@ -142,14 +144,23 @@ class GatewayServer:
         return _json(await asyncio.wrap_future(ask(*request.match_info.values())))
 
     async def _submit(self, request: web.Request) -> web.Response:
-        try:
-            body = await asyncio.wait_for(request.read(), STALLED_S)
-        except (asyncio.TimeoutError, ConnectionError, web.RequestPayloadError):
-            raise InputError(["the body has not arrived whole; repeat the request"]) from None
-        content = read_task_body(request.match_info["name"], body)
+        content = await _content_of(request)
         task = await asyncio.wrap_future(self._checker.submit(self._client.validator.parse_live, content))
         result = await asyncio.wrap_future(self._client.submit(task))
         return _json(result.task, 201 if result.is_new else 200)
+
+    async def _amend(
+        self,
+        check: Callable[[TaskValidator, dict[str, Any]], StoredTask],
+        order: Callable[[StoredTask], Future[Ruling]],
+        request: web.Request,
+    ) -> web.Response:
+        content, name = await _content_of(request), request.match_info["name"]
+        await asyncio.wrap_future(self._client.find(name))  # an unknown name is no conflict
+        change = await asyncio.wrap_future(self._checker.submit(check, self._client.validator, content))
+        ruling = await asyncio.wrap_future(order(change))
+        changed = await asyncio.wrap_future(self._client.find(name, ruling.index))
+        return _json(changed)
 
     async def _robots(self, _: web.Request) -> web.Response:
         return _json(robot_states(self._client))
@@ -234,6 +245,14 @@ class GatewayServer:
             idle += POLL_S
             await asyncio.sleep(0.0 if events else POLL_S)
         return None
+
+
+async def _content_of(request: web.Request) -> dict[str, Any]:
+    try:
+        body = await asyncio.wait_for(request.read(), STALLED_S)
+    except (asyncio.TimeoutError, ConnectionError, web.RequestPayloadError):
+        raise InputError(["the body has not arrived whole; repeat the request"]) from None
+    return read_task_body(request.match_info["name"], body)
 
 
 def _switch(request: web.Request, field: str) -> bool:

@@ -133,7 +133,7 @@ class TaskRequests:
         _part(agent, TasksComponent).report_find(place)
 
     def rows(self) -> list[TaskRow]:
-        found = rows(self._board)
+        found = rows(self._board, self._loop.engine.scenario.control.rate_hz, self._loop.engine.time)
         coming = [
             TaskRow(e.name, "submitting", kind_of(e.task).label(e.task), e.task.priority)
             for e in self._pending

@@ -37,6 +37,7 @@ ACTIONS = {
     "task": "operator",
     "cancel": "operator",
     "redirect": "operator",
+    "prioritise": "operator",
     "suspend": "operator",
     "reinstate": "operator",
     "empty": "operator",
@@ -51,7 +52,7 @@ ACTIONS = {
     "grant": "administrator",
     "revoke": "administrator",
 }  # the lowest role that may perform each action
-DELEGATED = ("task", "cancel", "redirect")  # another state machine carries these out
+DELEGATED = ("task", "cancel", "redirect", "prioritise")  # another state machine carries these out
 ROBOT_ORDERS = ("suspend", "reinstate", "empty")  # concern a robot's service and its load
 RELEASE = "release"  # frees the territory of a robot that is off the site
 CLOSE, REOPEN, FREE = "close", "reopen", "free"

@@ -43,7 +43,7 @@ from swarm_consensus.systems.tasks.model.actions import (
     TaskAction,
     read_reply,
 )
-from swarm_consensus.systems.tasks.model.commands import TASKS, Cancel, Find, Redirect, Submit
+from swarm_consensus.systems.tasks.model.commands import TASKS, Cancel, Find, Prioritise, Redirect, Submit
 from swarm_consensus.systems.tasks.model.deck import Deck
 from swarm_consensus.systems.tasks.model.parts import LEASE, RENEWAL, OpenTask, TaskOutcome
 from swarm_consensus.systems.tasks.model.status import Picture, TaskStatus
@@ -108,7 +108,7 @@ class TasksComponent(SystemComponent):
         self._worker = TaskWorker(robot, self.board, self._client, self.validator, self._deck)
         log.machines[TASKS], log.clients[TASKS] = self.board, self._client
         log.sections["events"] = lambda question, room: history.page(question.place, room - _COUNTS)
-        log.sections["task"] = lambda question, _: history.look_up(question.name)
+        log.sections["task"] = lambda question, room: history.look_up(question.name).fitted(room)
         log.anew += [self._worker.bidder.begin_anew, self._deck.forget_tasks]
         self._context: TickContext | None = None
         self._tick = 0
@@ -156,6 +156,10 @@ class TasksComponent(SystemComponent):
     def redirect(self, moved: StoredTask, reply: Callable[[str], None] = lambda _: None) -> None:
         """Move the last stop of a task to that of `moved`, which is from `validator.redirection`."""
         self._client.queue(Redirect(moved.name, moved.stops[0]), reply)
+
+    def prioritise(self, changed: StoredTask, reply: Callable[[str], None] = lambda _: None) -> None:
+        """Give a task the priority of `changed`, which is from `validator.prioritisation`."""
+        self._client.queue(Prioritise(changed.name, changed.priority), reply)
 
     def obey(self, order: str) -> None:
         """Carry out `suspend`, `reinstate` or `empty`, in a swarm without operators."""

@@ -12,9 +12,7 @@ if TYPE_CHECKING:
         NAMES,
         EventsPage,
         Lookup,
-        TaskState,
         event_archive,
-        state_of,
     )
     from swarm_consensus.systems.tasks.board.kinds import kind_of
     from swarm_consensus.systems.tasks.board.listing import (
@@ -25,7 +23,15 @@ if TYPE_CHECKING:
         rows,
         tasks_table,
     )
-    from swarm_consensus.systems.tasks.board.signed import cancellation, name_in, redirection, submission, title_of
+    from swarm_consensus.systems.tasks.board.signed import (
+        cancellation,
+        name_in,
+        prioritisation,
+        redirection,
+        submission,
+        title_of,
+    )
+    from swarm_consensus.systems.tasks.board.states import TaskState, TaskSummary, state_of, summary_of
     from swarm_consensus.systems.tasks.board.validation import TaskValidator
     from swarm_consensus.systems.tasks.component import TasksComponent
     from swarm_consensus.systems.tasks.deliveries.shift import ShiftJudge, sheets
@@ -34,7 +40,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.model.actions import ExecutorAnswer, TaskAction
     from swarm_consensus.systems.tasks.model.commands import TASKS
     from swarm_consensus.systems.tasks.model.events import TaskEvent, read_event
-    from swarm_consensus.systems.tasks.model.parts import OpenTask, Part, TaskOutcome
+    from swarm_consensus.systems.tasks.model.parts import OpenTask, Part, TaskCourse, TaskOutcome
     from swarm_consensus.systems.tasks.model.schema import TaskSpec
     from swarm_consensus.systems.tasks.model.status import TaskStatus
     from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, content_of

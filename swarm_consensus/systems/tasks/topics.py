@@ -71,7 +71,7 @@ class TaskTopics:
         self._last_seen: TaskAction | None = None  # by `publications`; an action can become durable between two ticks
 
     def subscriptions(self) -> Mapping[str, Subscriber]:
-        requests = ("submit", "cancel", "redirect", *ROBOT_ORDERS, "action_result", "find")
+        requests = ("submit", "cancel", "redirect", "prioritise", *ROBOT_ORDERS, "action_result", "find")
         return {PREFIX + request: partial(self._receive, request) for request in requests} | {PICTURE: self._on_picture}
 
     def _on_picture(self, text: str) -> None:
@@ -135,6 +135,8 @@ class TaskTopics:
             tasks.cancel(read_form(content, _Cancellation, request).name, reply)
         elif request == "redirect":
             tasks.redirect(tasks.validator.redirection(content), reply)
+        elif request == "prioritise":
+            tasks.prioritise(tasks.validator.prioritisation(content), reply)
         elif request in ROBOT_ORDERS:
             read_form(content, _RobotOrder, request)
             tasks.obey(request)

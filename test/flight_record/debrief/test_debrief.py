@@ -26,6 +26,7 @@ from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run_record import Run
+from swarm_consensus.systems.tasks.public import ExecutorAnswer, TaskExecutor
 
 RATE = 10
 NOON = 1_780_228_800  # s, 2026-05-31 12:00:00 UTC
@@ -254,6 +255,26 @@ def test_a_failed_holder_delays_an_order_only_until_its_lease_ends(tmp_path: Pat
         {"a, which held it and was off": 9.0},
         True,
     )
+
+
+@pytest.mark.slow
+def test_the_endings_of_tasks_and_the_executors_reasons_are_reported(
+    tmp_path: Path, debrief: Callable[..., Run]
+) -> None:
+    def jam(loop: TickLoop) -> None:
+        executor = next(each for each in loop.engine.devices if isinstance(each, TaskExecutor))
+        executor.callback = lambda asked: ExecutorAnswer(**answers[asked.task])
+
+    answers = {"a": {"error": "conveyor jammed", "fault": "task"}, "b": {"error": "busy", "fault": "station"}, "c": {}}
+    places = {"a": [-5.5, -2], "b": [-5.5, 0], "c": [-5.5, 2]}
+    tasks = [{"name": name, "robots": [name], "stops": [{"at_m": at, "action": "scan"}]} for name, at in places.items()]
+    fly(tmp_path / "records", 120, {0: jam}, tasks=tasks, mission={"behaviour": "tasks"}, agreement={}, expect={})
+    run = debrief(tmp_path / "records")
+    failure, retry = "task a has failed: 'scan' has failed on a: conveyor jammed", "b: 'scan' of b has failed: busy"
+    told = [what for _, what in events(run)]
+    assert (told.count(failure), told.count("task c is done by c"), retry in told) == (1, 1, True)
+    assert {failure, retry} <= set(run.verdict.notes)
+    assert (run.verdict.metrics["tasks_done"], run.verdict.metrics["tasks_failed"]) == (1, 1)
 
 
 def test_a_violation_in_the_estimates_fails(tmp_path: Path, debrief: Callable[..., Run]) -> None:

@@ -93,8 +93,8 @@ def test_clicked_stops_are_refused_corrected_served_and_cancelled(in_browser: An
                 await browser.click("#read-journal")
                 await advance_until("#lines", f"c: stranded {MARKUP}it does not answer")
                 await browser.click("#show-history")
-                await advance_until("#task-history", f"{MARKUP}: stranded")
-                await browser.shows("#task-history", f"order: {MARKUP} · state: cancelled")
+                await advance_until("#task-history", f"{MARKUP}stranded")
+                await browser.shows("#task-history table:nth-child(2) tbody tr", f"{MARKUP}cancelled")
                 assert not await is_visible(browser, "#queue")
                 assert await browser.value("document.querySelectorAll('img').length") == 0
 
@@ -222,6 +222,36 @@ def test_history_shows_the_overlap_of_a_survey(in_browser: Any) -> None:
                     assert session.engine.time < 120
                     await asyncio.to_thread(session.advance, 1.0)
                     await browser.until(f"(async () => {MAP}.moment.time >= {session.engine.time - 0.01})()")
-                await browser.shows("#task-history", "survey: <i>bed · pictures: 8")
-                shown = (await browser.text("#task-history")).partition("requested overlap: ")[2]
-                assert float(shown.partition("%")[0]) >= 99.0
+                await browser.shows("#task-history tbody tr", "<i>bed8")
+                rows = "[...document.querySelector('#task-history table').rows]"
+                cells = f"{rows}.map((row) => [...row.cells].map((cell) => cell.textContent))"
+                shown = dict(zip(*await browser.value(cells), strict=True))
+                overlap = next(text for column, text in shown.items() if column.endswith("requested overlap"))
+                assert float(overlap.partition("%")[0]) >= 99.0
+
+
+def test_rovers_have_no_altitude_and_a_late_task_is_marked_and_gets_another_priority(in_browser: Any) -> None:
+    tasks = [{"name": name, "robots": ["c"], "stops": [{"at_m": [-2, 2], "stay_s": 500}]} for name in ("one", "two")]
+    tasks[0] |= {"priority": 1}
+    tasks[1] |= {"due_s": 1}
+    session = Session(Options(task_world(tasks=tasks), physics="kinematic"))
+
+    @in_browser
+    async def _(browser: Browser) -> None:
+        async def advance_until(text: str) -> None:
+            while text not in await browser.text("#queue"):
+                assert session.engine.time < 60
+                await asyncio.to_thread(session.advance, 1.0)
+                await browser.until(f"(async () => {MAP}.moment.time >= {session.engine.time - 0.01})()")
+
+        with closing(session):
+            async with visit(browser, ConsoleServer(session.station.picture.map, session.station, CODE)):
+                await advance_until("late by")
+                await advance_until("active")
+                await browser.click("#queue [data-level=warning] button.priority")
+                await browser.fill("#fields input", "-3")
+                await browser.click("#confirm")
+                await advance_until("priority -3")
+                await select(browser, 2)
+                shown = await browser.value("document.querySelector('#fleet').innerText")
+                assert ("Alt" in shown, "GNSS" in shown, "Batt" in shown) == (False, False, True)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import select
 import shutil
 import signal
 import socket
@@ -101,6 +102,54 @@ def test_the_numbers_in_the_data_keep_their_digits(ports):
             connection.request(method, path, body if method == "PUT" else None, BEARER)
             assert f'"data":{data}' in connection.getresponse().read().decode()
     assert call(ports["wms"], "DELETE", "/tasks/digits")[0] == 200
+
+
+def test_a_waiting_task_gets_another_priority_and_another_last_stop(ports):
+    port, places = ports["wms"], {each["name"]: each["at_m"] for each in call(ports["guest"], "GET", "/places")[1]}
+    body = {"stops": [{"place": "shelf_1", "stay_s": 600}], "robots": ["bot_1"], "due_s": 5000}
+    assert call(port, "PUT", "/tasks/moved", body)[1]["due_s"] == 5000
+    assert call(port, "POST", "/tasks/moved/prioritise", {"priority": -7})[1]["priority"] == -7
+    [stop] = call(port, "POST", "/tasks/moved/redirect", {"place": "belt_1"})[1]["stops"]
+    assert (stop["place"], stop["at_m"], stop["stay_s"]) == ("belt_1", places["belt_1"], 600)
+    assert call(port, "PUT", "/tasks/moved", body)[0] == 200
+    for wrong in ({"priority": 101}, {"priority": "1"}, {"priority": 1, "due_s": 1}, {}):
+        assert "priority" in call(port, "POST", "/tasks/moved/prioritise", wrong)[1]["problems"][0]
+    assert call(port, "POST", "/tasks/moved/redirect", {"place": "nowhere"})[0] == 400
+    assert call(ports["guest"], "POST", "/tasks/moved/prioritise", {"priority": 1})[0] == 403
+    assert call(port, "POST", "/tasks/unknown/prioritise", {"priority": 1})[0] == 404
+    assert call(port, "DELETE", "/tasks/moved")[0] == 200
+    assert call(port, "POST", "/tasks/moved/prioritise", {"priority": 1})[0] == 409
+
+
+@pytest.mark.slow
+def test_a_silent_robot_is_an_alarm_in_robots_events_and_metrics_until_it_is_back():
+    with closing(Depot(depot())) as swarm, ExitStack() as stack:
+        thread = ServerThread(server.GatewayServer(swarm.connect("guest"), TOKEN).app(), "127.0.0.1", 0)
+        stack.callback(thread.stop)
+        port = thread.start()
+        swarm.wait(8)
+        assert call(port, "GET", "/alarms")[1] == []
+        swarm.engine.radio_cut = frozenset({2})
+        swarm.wait(11)
+        robot, metrics = call(port, "GET", "/robots")[1][2], call(port, "GET", "/metrics")[1]
+        assert (robot["heard"], robot["position_m"], robot["alarm"][:13]) == (False, [1, 5], "not heard for")
+        assert robot["age_s"] == pytest.approx(11, abs=0.6)
+        assert 'swarm_robot_alarm{robot="bot_2"} 1.0' in metrics
+        assert 'swarm_alarms_by_cause{cause="silent"} 1.0' in metrics
+
+        def listen(query):
+            listener = stack.enter_context(closing(HTTPConnection("127.0.0.1", port, timeout=60)))
+            listener.request("GET", f"/events?after=0&{query}", headers=BEARER)
+            while not select.select([listener.sock], [], [], 0.01)[0]:
+                swarm.step()
+            return events_in(map(bytes.decode, listener.getresponse()))
+
+        assert list(listen("follow=false&alarms=false")) == []
+        events = (each for each in listen("follow=true") if each["robot"] == "bot_2")
+        assert next(each for each in events if each["alarm"]["cause"] == "silent")["kind"] == "alarm"
+        swarm.engine.radio_cut = frozenset()
+        swarm.wait(4)
+        assert next(each for each in events if each["alarm"]["cause"] == "silent")["kind"] == "alarm_ended"
 
 
 def test_a_robot_leaves_service_and_returns(ports):

@@ -320,3 +320,41 @@ def test_each_acknowledged_order_runs_once_despite_faults_and_blind_retries(seed
     shift = run_shift(12, seed, fault_s=10.0)
     assert not shift.problems(12)
     assert (shift.repeats > 12, shift.faults.total() > 3) == (True, True)
+
+
+@pytest.mark.slow
+def test_a_task_keeps_its_stops_times_and_data_and_a_new_priority_changes_the_order():
+    with closing(Depot(depot())) as swarm:
+        client = swarm.connect("wms")
+        swarm.result(client.command("suspend", "bot_0"))
+        for name in ("first", "second"):
+            swarm.submit(
+                client, delivery(name, robots=["bot_0"], data={"pallet": 7}, due_s=1 if name == "first" else 99)
+            )
+        swarm.result(client.prioritise(client.validator.prioritisation({"name": "second", "priority": 5})))
+        swarm.wait(2)
+        assert [(each.state, each.late) for each in swarm.result(client.tasks())] == [
+            ("waiting", True),
+            ("waiting", False),
+        ]
+        swarm.result(client.command("reinstate", "bot_0"))
+        swarm.until(lambda: client.feed.counts["done"] == 1)
+        swarm.wait(1)
+        times = {each.kind: each.time_s for each in swarm.events(client) if each.task == "second"}
+        task = swarm.result(client.find("second"))
+        assert task in swarm.result(client.tasks())
+    assert (task.state, task.priority, task.data, task.late, task.stops_served) == ("done", 5, {"pallet": 7}, False, 2)
+    assert [(stop.place, stop.action) for stop in task.stops] == [("shelf_0", "load"), ("belt_0", "unload")]
+    assert (task.submitted_s, task.assigned_s, task.ended_s) == (times["submitted"], times["assigned"], times["done"])
+    assert "prioritised" in times
+
+
+@pytest.mark.slow
+def test_stops_that_do_not_fit_into_an_answer_come_from_the_board():
+    stops = [{"at_m": [4, 5], "stay_s": 900, "action": "x" * 14}] * 20
+    with closing(Depot(depot(agreement={"message_bytes": 1000}))) as swarm:
+        client = swarm.connect("wms")
+        swarm.submit(client, {"name": "long", "stops": stops, "data": {"a": "b" * 40}})
+        with patch("swarm_consensus.ground_station.client.questions.RADIO_ROOM", 400):
+            assert swarm.result(client._start(client._look_up("long"))).lacks_stops
+            assert len(swarm.result(client.find("long")).stops) == 20

@@ -37,6 +37,7 @@ TEXTS = {  # a valid message for each topic
     "task/submit": {"id": "7", "name": "spoilt", **CALL, "robots": ["bot_1"]},
     "task/cancel": {"id": "7", "name": "spoilt"},
     "task/redirect": {"id": "7", "name": "spoilt", "at_m": [3, 1]},
+    "task/prioritise": {"id": "7", "name": "spoilt", "priority": 3},
     "task/suspend": {"id": "7", "name": "bot_1"},
     "task/reinstate": {"id": "7", "name": "bot_1"},
     "task/empty": {"id": "7", "name": "bot_1"},

@@ -50,7 +50,7 @@ def test_each_role_includes_those_before_it_and_nothing_else() -> None:
     expected = {
         "viewer": {"look"},
         "operator": {"look", "goto", "route", "altitude", "behaviour", "formation", "halt", "resume", "land", "home"}
-        | {"task", "cancel", "redirect", "suspend", "reinstate", "empty", "close", "reopen", "free"},
+        | {"task", "cancel", "redirect", "prioritise", "suspend", "reinstate", "empty", "close", "reopen", "free"},
         "commander": set(ACTIONS) - {"grant", "revoke"},
         "administrator": set(ACTIONS),
     }

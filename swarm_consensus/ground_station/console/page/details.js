@@ -3,14 +3,14 @@
 import { UNKNOWN, duration, fixed, get, make, percent, write, writeEntries } from "./dom.js";
 import { isStale, stateOf } from "./robots.js";
 
-function factsOf(robot, place) {
+function factsOf(robot, place, flies) {
   const { gnss, link } = robot;
   const bounds = ["horizontal", "vertical"].filter((axis) => gnss?.[axis]).map((axis) => `${axis} ±${fixed(gnss[axis], 1)} m`);
   return [
     ["State", robot.reason ? `${stateOf(robot)} (${robot.reason.replaceAll("_", " ")})` : stateOf(robot)],
-    ["Position", place ? `${place.slice(0, 3).map((each) => fixed(each, 1)).join(", ")} m` : UNKNOWN],
+    ["Position", place ? `${place.slice(0, flies ? 3 : 2).map((each) => fixed(each, 1)).join(", ")} m` : UNKNOWN],
     ["Behaviour", robot.behaviour || UNKNOWN],
-    ["GNSS", gnss ? [gnss.fix, ...bounds].join(", ") : UNKNOWN],
+    ...(gnss || flies ? [["GNSS", gnss ? [gnss.fix, ...bounds].join(", ") : UNKNOWN]] : []),
     ["Reception", `here ${percent(link?.station)}, on board ${percent(link?.neighbours)}`],
     ["Links", `${link?.count ?? UNKNOWN} maintained, λ₂ ${fixed(robot.lambda2, 2)}`],
     ["Last heard", robot.age === null ? "never" : `${duration(robot.age)} ago${robot.via ? `, relayed by ${robot.via}` : ""}`],
@@ -34,7 +34,7 @@ function writeFacts(facts) {
 }
 
 /** `robots` are the station's rows, `places` the robots of the latest moment, and `chosen` the selected indices. */
-export function showDetails(robots, places, chosen) {
+export function showDetails(robots, places, chosen, plan) {
   const [index] = chosen;
   const robot = chosen.size === 1 ? robots[index] : undefined;
   get("centre").hidden = !robot;
@@ -48,7 +48,7 @@ export function showDetails(robots, places, chosen) {
   }
   write(get("detail-name"), robot.name);
   write(get("activity"), robot.activity, robot.level);
-  writeFacts(factsOf(robot, places[index]));
+  writeFacts(factsOf(robot, places[index], plan.robots[index].flies));
   const failedFirst = [...(robot.preflight ?? [])].sort((one, other) => one.passed - other.passed);
   writeEntries(get("checks"), failedFirst.map(({ passed, text }) => ({ title: text, level: passed ? "ok" : "error" })));
 }

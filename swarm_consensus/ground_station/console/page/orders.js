@@ -198,11 +198,13 @@ export class Orders {
       fields: [
         { name: "task", label: "Name", value: proposed, required: true },
         { name: "priority", label: "Priority", type: "number", min: -100, max: 100, placeholder: "0" },
+        { name: "due", label: "Due in (s)", type: "number", min: 1, max: 1e7, placeholder: "any time" },
         ...fields,
         ...(drones ? [{ ...OPTIONAL_ALTITUDE, placeholder: "as at start" }] : []),
       ],
       send: (places, values, each) => {
         const task = { name: values.task.trim(), priority: Number(values.priority), ...content(places, values, each, this.plan) };
+        if (values.due) task.due_s = Number(values.due);
         this.link.send({ order: ["task", JSON.stringify(task)], to: all ? [] : names });
       },
     });
@@ -211,6 +213,16 @@ export class Orders {
   cancelTask(name) {
     const send = () => this.link.send({ order: ["cancel", name], to: [] });
     this.prompt.open({ question: `Cancel the task ${name}?`, hint: "A robot keeps any load that it carries.", verb: "Yes, cancel it", confirm: true, send });
+  }
+
+  prioritiseTask(name, priority) {
+    this.prompt.open({
+      question: `Change the priority of ${name}?`,
+      verb: "Change",
+      confirm: true,
+      fields: [{ name: "priority", label: "Priority", type: "number", min: -100, max: 100, value: String(priority), required: true }],
+      send: (_, values) => this.link.send({ order: ["prioritise", JSON.stringify({ name, priority: Number(values.priority) })], to: [] }),
+    });
   }
 
   redirectTask(name) {

@@ -27,7 +27,11 @@ let newestOrder = ""; // progress of this console's newest order, as last shown 
 export const map = new GroundMap(get("map"), onMapTouched);
 const link = new Link(receive, showLogin);
 const prompt = new Prompt(map);
-const queue = new TaskQueue((name) => orders.cancelTask(name), (name) => orders.redirectTask(name));
+const queue = new TaskQueue(
+  (name) => orders.cancelTask(name),
+  (name) => orders.redirectTask(name),
+  (name, priority) => orders.prioritiseTask(name, priority),
+);
 const orders = new Orders(map.chosen, prompt, link, (kind) => queue.freeName(kind));
 const holders = new HolderList((holder) => orders.release(holder));
 const zones = new ZoneList((action, name, lost) => orders.zone(action, name, lost));
@@ -122,7 +126,7 @@ function showRobots(robots) {
   map.rows = orders.rows = robots;
   showRunning(robots, latest.plan.mission);
   list.update(robots);
-  showDetails(robots, latest.moment.robots, map.chosen);
+  showDetails(robots, latest.moment.robots, map.chosen, latest.plan);
   extendPlots(robots, latest.moment.robots);
 }
 
@@ -175,7 +179,7 @@ function onSelection() {
   prompt.close();
   list.showSelection();
   orders.fitButtons();
-  showDetails(latest.robots, latest.moment.robots, map.chosen);
+  showDetails(latest.robots, latest.moment.robots, map.chosen, latest.plan);
   write(get("chosen"), map.chosen.size ? `Orders for ${orders.scope().text}` : "No robot selected");
   map.draw();
 }

@@ -1,7 +1,7 @@
 // The console's replay of a finished run: the player, the verdict, the events and the tasks.
 
 import { get, write, writeEntries } from "./dom.js";
-import { sheetEntries } from "./history.js";
+import { writeSheets } from "./history.js";
 import { Player } from "./player.js";
 import { showInForce } from "./records.js";
 import { noteOf } from "./tasks.js";
@@ -19,13 +19,13 @@ export function showReplay(map, run) {
       level: LEVELS[mark],
       at,
     })),
-    ...sheetEntries(run.sheets ?? []).map((entry) => ({ ...entry, at: null })),
     ...run.events.map(([at, what]) => ({ title: what, note: `${at} s`, at })),
   ];
   writeEntries(get("verdict"), entries);
   entries.forEach(({ at }, i) => {
     if (at !== null) get("verdict").children[i].dataset.at = at; // the player seeks there on a click
   });
+  writeSheets(get("sheets"), run.sheets ?? [], "");
   const player = new Player(map, get("player"), run);
   get("held-heading").hidden = get("held").hidden = !run.tasks?.length;
   player.onSeek = (_, inForce) => {

@@ -24,13 +24,13 @@ function warnBelow(value, least) {
 }
 
 /** Return the text and the level of each value column. */
-function columns({ altitude, speed, charge, gnss, link, via, age }) {
-  let fix = [UNKNOWN, ""];
+function columns({ altitude, speed, charge, gnss, link, via, age }, flies) {
+  let fix = [flies ? UNKNOWN : "", ""];
   if (gnss?.fix === "good") fix = [gnss.horizontal ? `±${fixed(gnss.horizontal, 1)}` : "good", ""];
   else if (gnss) fix = [gnss.fix, "error"];
   const reception = link?.station ?? null;
   return [
-    [fixed(altitude, 1), ""],
+    [flies ? fixed(altitude, 1) : "", ""],
     [fixed(speed, 1), ""],
     [percent(charge), warnBelow(charge, LOW_CHARGE)],
     fix,
@@ -59,16 +59,19 @@ export class RobotList {
       this.select([]);
     }
     if (!this.#rows.length) get("overview").hidden = robots.length < OVERVIEW_FROM;
-    for (const { name } of robots.slice(this.#rows.length)) this.#add(name);
+    for (const { name, flies } of robots.slice(this.#rows.length)) this.#add(name, flies);
+    get("roster").classList.toggle("no-altitude", !robots.some((robot) => robot.flies));
   }
 
+  /** The column GNSS is for drones, and for rovers that report a receiver. */
   update(robots) {
+    get("roster").classList.toggle("no-gnss", !robots.some((robot, i) => robot.gnss || this.#rows[i].flies));
     robots.forEach((robot, i) => {
-      const { row, tile, values, state, activity } = this.#rows[i];
+      const { row, tile, values, state, activity, flies } = this.#rows[i];
       mark(row, robot.level);
       mark(tile, robot.level);
       row.classList.toggle("stale", isStale(robot));
-      columns(robot).forEach(([text, level], column) => write(values[column], text, level));
+      columns(robot, flies).forEach(([text, level], column) => write(values[column], text, level));
       write(state, stateOf(robot));
       write(activity, robot.activity);
     });
@@ -100,11 +103,11 @@ export class RobotList {
     list.scrollTop = row.offsetTop - (list.clientHeight - row.offsetHeight) / 2;
   }
 
-  #add(name) {
+  #add(name, flies) {
     const index = this.#rows.length;
     const box = make("input", { type: "checkbox", ariaLabel: `Select ${name}`, tabIndex: index ? -1 : 0 });
     const boxCell = make("td", { className: "box" }, box);
-    const values = Array.from({ length: 5 }, () => make("td", { className: "value" }, UNKNOWN));
+    const values = ["altitude", "speed", "charge", "gnss", "link"].map((kind) => make("td", { className: `value ${kind}` }, UNKNOWN));
     const state = make("span", { className: "state" });
     const activity = make("span", { className: "activity" });
     const status = make("td", { className: "status" }, state, activity);
@@ -118,7 +121,7 @@ export class RobotList {
     });
     get("robots").append(row);
     get("overview").append(tile);
-    this.#rows.push({ name, row, tile, box, values, state, activity });
+    this.#rows.push({ name, flies, row, tile, box, values, state, activity });
   }
 
   #click(index, event, onBox) {

@@ -1,7 +1,7 @@
 // The task queue, or in its place the history. Only the queue's first rows are elements; the filter finds the others.
 
-import { fixed, get, listed, make, mark, percent, write, writeEntries } from "./dom.js";
-import { eventEntries, sheetEntries } from "./history.js";
+import { duration, fixed, get, listed, make, mark, percent, write } from "./dom.js";
+import { eventSheet, writeSheets } from "./history.js";
 
 const MOST_OPEN = 40; // rows
 const MOST_ENDED = 15;
@@ -12,6 +12,15 @@ function stateOf(task) {
   return task.state === "done" && task.place_m ? "found" : task.state;
 }
 
+function isLate(task) {
+  return task.left_s < 0;
+}
+
+function deadlineOf(task) {
+  if (isLate(task)) return `late by ${duration(-task.left_s)}`;
+  return Number.isFinite(task.left_s) && OPEN.includes(task.state) ? `due in ${duration(task.left_s)}` : "";
+}
+
 export function noteOf(task, isWhole) {
   const place = task.place_m && `at ${task.place_m.map((each) => fixed(each, 1)).join(", ")}`;
   const who = [task.robot || listed(task.owners), place].filter(Boolean).join(" ");
@@ -19,7 +28,7 @@ export function noteOf(task, isWhole) {
   const survey = isWhole ? `${task.kind}, ${percent(task.share_done)}` : task.kind;
   const route = task.stops.map((stop) => stop.place).filter(Boolean).join(" → ");
   const progress = stops ? `${Math.round(task.share_done * stops)} of ${stops} stops${route && `, ${route}`}` : survey;
-  return [who, task.kind && progress, task.priority && `priority ${task.priority}`, task.reason].filter(Boolean).join(" · ");
+  return [who, task.kind && progress, task.priority && `priority ${task.priority}`, deadlineOf(task), task.reason].filter(Boolean).join(" · ");
 }
 
 export class TaskQueue {
@@ -27,10 +36,11 @@ export class TaskQueue {
   #history = { sheets: [], events: [] };
   #items = new Map(); // by name
 
-  /** `cancel` and `redirect` are called with a task's name. */
-  constructor(cancel, redirect) {
+  /** `cancel` and `redirect` are called with a task's name, and `prioritise` also with its priority. */
+  constructor(cancel, redirect, prioritise) {
     this.cancel = cancel;
     this.redirect = redirect;
+    this.prioritise = prioritise;
     get("task-filter").addEventListener("input", () => {
       this.update(this.#latest);
       this.showHistory(this.#history);
@@ -47,8 +57,7 @@ export class TaskQueue {
     this.#history = history;
     if (get("task-history").hidden) return;
     const wanted = get("task-filter").value.trim().toLowerCase();
-    const entries = [...sheetEntries(history.sheets), ...eventEntries(history.events)];
-    writeEntries(get("task-history"), entries.filter(({ title, note }) => `${title} ${note}`.toLowerCase().includes(wanted)));
+    writeSheets(get("task-history"), [...history.sheets, eventSheet(history.events)], wanted);
   }
 
   /** Return a name that no listed task has. */
@@ -61,7 +70,7 @@ export class TaskQueue {
     this.#latest = latest;
     const { rows, counts, problem } = latest;
     const wanted = get("task-filter").value.trim().toLowerCase();
-    const matching = rows.filter((task) => [task.name, stateOf(task), task.robot, ...task.owners].join(" ").toLowerCase().includes(wanted));
+    const matching = rows.filter((task) => [task.name, stateOf(task), isLate(task) ? "late" : "", task.robot, ...task.owners].join(" ").toLowerCase().includes(wanted));
     const open = matching.filter((task) => OPEN.includes(task.state));
     open.sort((one, other) => OPEN.indexOf(one.state) - OPEN.indexOf(other.state) || other.priority - one.priority);
     const shown = [...open.slice(0, MOST_OPEN), ...matching.slice(open.length, open.length + MOST_ENDED)];
@@ -80,19 +89,22 @@ export class TaskQueue {
     this.#items = items;
     tasks.forEach((task, i) => {
       const item = items.get(task.name);
-      const [title, note, button, redirect] = item.children;
+      const [title, note, button, redirect, priority] = item.children;
       if (list.children[i] !== item) list.insertBefore(item, list.children[i]);
-      mark(item, LEVELS[stateOf(task)] ?? "");
+      mark(item, isLate(task) && task.state !== "stranded" ? "warning" : LEVELS[stateOf(task)] ?? "");
       write(title.firstChild, stateOf(task));
       write(note, noteOf(task, isWhole));
       button.hidden = !OPEN.includes(task.state);
       redirect.hidden = button.hidden || !task.stops.length;
+      priority.hidden = task.state !== "waiting";
     });
   }
 
   #item(name) {
     const button = make("button", { className: "quiet", ariaLabel: `Cancel ${name}`, onclick: () => this.cancel(name) }, "Cancel");
     const redirect = make("button", { className: "quiet redirect", ariaLabel: `Redirect ${name}`, onclick: () => this.redirect(name) }, "Redirect");
-    return make("li", {}, make("span", {}, make("span", { className: "state" }), name), make("small"), button, redirect);
+    const ask = () => this.prioritise(name, this.#latest.rows.find((task) => task.name === name).priority);
+    const priority = make("button", { className: "quiet priority", ariaLabel: `Change the priority of ${name}`, onclick: ask }, "Priority");
+    return make("li", {}, make("span", {}, make("span", { className: "state" }), name), make("small"), button, redirect, priority);
   }
 }

@@ -24,13 +24,14 @@ from swarm_consensus.systems.tasks.model.commands import (
     Fail,
     Find,
     Place,
+    Prioritise,
     Redirect,
     Submit,
     Update,
     read,
 )
 from swarm_consensus.systems.tasks.model.events import KINDS, EventKind, StoredEvent
-from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, Ending, OpenTask, Part, TaskOutcome
+from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, Ending, OpenTask, Part, TaskCourse, TaskOutcome
 from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
@@ -51,6 +52,7 @@ class _BoardState(msgspec.Struct, array_like=True):
     tick: int = 0
     loads: dict[str, str] = {}
     history: tuple[int, int, int, int] = (0, 0, 0, 0)  # epoch, first_recorded, events, and the time of the last command
+    courses: dict[int, TaskCourse] = {}
 
 
 _state_decoder = msgspec.msgpack.Decoder(_BoardState)
@@ -63,6 +65,10 @@ def _digest(name: str) -> bytes:
 
 def name_is_taken(name: str) -> str:
     return f"the name {name!r} is that of an open or recent task; choose another"
+
+
+def _not_open(name: str) -> str:
+    return f"no open task is named {name!r}; `swarm task list` shows them"
 
 
 class TaskBoard:
@@ -80,6 +86,10 @@ class TaskBoard:
         By robot, the name of the task whose load it may have on board. The task may have ended.
     outcomes
         The latest, oldest first.
+    courses
+        Of those tasks, by number, unless a version up to 0.5.0 has stored their outcomes in a snapshot.
+    now
+        The tick of the latest command.
     counts
         The number of tasks with each ending since the log began.
     tick
@@ -107,6 +117,7 @@ class TaskBoard:
         self._token = state.token
         self.counts = state.counts
         self.outcomes = state.outcomes
+        self.courses = state.courses
         self.open: dict[int, OpenTask] = {}
         self.named: dict[str, OpenTask] = {}
         self.loss_sensitive: dict[int, OpenTask] = {}
@@ -120,7 +131,7 @@ class TaskBoard:
         self.epoch = epoch
         self.first_recorded = first_recorded
         self.events = events
-        self._now = now
+        self.now = now
 
     def _list(self, entry: OpenTask) -> None:
         self.open[entry.number] = entry
@@ -135,14 +146,14 @@ class TaskBoard:
     def set_time(self, tick: int | None) -> None:
         """Take the time of the command that is being applied, if it states one."""
         if tick is not None:
-            self._now = self._now if 0 < self._now - tick < _OVERTAKEN else tick
+            self.now = self.now if 0 < self.now - tick < _OVERTAKEN else tick
             if not self.epoch:
                 self.epoch = tick + 1
                 self.first_recorded = self.ended
 
     def _emit(self, kind: EventKind, entry: OpenTask, robot: str = "", detail: str = "") -> None:
         data = entry.task.data if kind == "submitted" or kind in self.counts else ""
-        self._record(StoredEvent(self._now, KINDS.index(kind), entry.task.name, robot, None, detail, data))
+        self._record(StoredEvent(self.now, KINDS.index(kind), entry.task.name, robot, None, detail, data))
 
     def _record(self, event: StoredEvent) -> None:
         if self.epoch:
@@ -162,6 +173,8 @@ class TaskBoard:
                 why = self.cancel(index, found.name)
             case Redirect():
                 why = self.redirect(found.name, found.stop)
+            case Prioritise():
+                why = self.prioritise(found.name, found.priority)
             case Update():
                 self._update(found)
             case Expire():
@@ -207,7 +220,7 @@ class TaskBoard:
             return STALE
         self.submitted += 1
         whole = Part(0, kind_of(task).extent(task))
-        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task), submitted=self._now)
+        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task), submitted=self.now)
         self._list(entry)
         self.on_change(index, task.name, "submitted", None)
         self._emit("submitted", entry)
@@ -216,7 +229,7 @@ class TaskBoard:
     def cancel(self, index: int, name: str) -> str:
         """Cancel a task in the log entry `index`; return why that is refused, or ''."""
         if name not in self.named:
-            return f"no open task is named {name!r}; `swarm task list` shows them"
+            return _not_open(name)
         self._index = index
         self._abandon(self.named[name], "cancelled", "")
         return ""
@@ -232,6 +245,16 @@ class TaskBoard:
         entry.task = replace(entry.task, stops=(*others, replace(to, action=last.action, stay_ms=last.stay_ms)))
         entry.parts[0].attempts = 0
         self._emit("redirected", entry, entry.parts[0].robot, to.name)
+        return ""
+
+    def prioritise(self, name: str, priority: int) -> str:
+        """Change the priority of a task; return why that is refused, or ''."""
+        if (entry := self.named.get(name)) is None:
+            return _not_open(name)
+        if priority != entry.task.priority:
+            entry.content = entry.content or content_of(entry.task)
+            entry.task = replace(entry.task, priority=priority)
+            self._emit("prioritised", entry, detail=str(priority))
         return ""
 
     # Leases
@@ -307,6 +330,7 @@ class TaskBoard:
         part.end = start
         entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
         self.held[update.robot] = entry, taken
+        entry.assigned = entry.assigned or self.now
         self._emit("assigned", entry, update.robot)
         return True
 
@@ -340,6 +364,8 @@ class TaskBoard:
         entry.parts.remove(part)
         if not entry.parts:
             self._finish(entry, part.robot)
+            course = self.courses[entry.number]
+            self.courses[entry.number] = replace(course, served=min(course.served, part.start))
 
     def _finish(self, entry: OpenTask, robot: str) -> None:
         """End a task of which no work is left."""
@@ -370,6 +396,9 @@ class TaskBoard:
             ending == "done" and place is None and bool(entry.gaps),
         )
         self.outcomes = [*self.outcomes, outcome][-KEPT:]
+        self.courses[entry.number] = entry.course(self.now)
+        if len(self.courses) > KEPT:
+            del self.courses[next(iter(self.courses))]
         self.counts[ending] += 1
         self.on_change(self._index, outcome.name, ending, outcome)
         self._emit(ending, entry, robot, why)
@@ -379,8 +408,8 @@ class TaskBoard:
     def snapshot(self) -> bytes:
         entries, filed = list(self.open.values()), list(self._filed)
         state = _BoardState(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
-        history = self.epoch, self.first_recorded, self.events, self._now
-        return msgspec.msgpack.encode(replace(state, loads=self.loads, history=history))
+        history = self.epoch, self.first_recorded, self.events, self.now
+        return msgspec.msgpack.encode(replace(state, loads=self.loads, history=history, courses=self.courses))
 
     def restore(self, state: bytes) -> None:
         self._take(_state_decoder.decode(state))

@@ -21,6 +21,7 @@ from swarm_consensus.systems.tasks.model.commands import (
     Command,
     Expire,
     Fail,
+    Prioritise,
     Redirect,
     Submit,
     Update,
@@ -125,7 +126,7 @@ class TaskClient(LogClient):
         self._kept_alive = self._tick if is_sent else self._kept_alive
         return is_sent
 
-    def queue(self, command: Submit | Cancel | Redirect, reply: Callable[[str], None]) -> None:
+    def queue(self, command: Submit | Cancel | Redirect | Prioritise, reply: Callable[[str], None]) -> None:
         """Propose a command until it is applied or the robot restarts; `reply` then gets why it was refused, or ''.
 
         Raises `InputError` if it waits already, or too many do.
@@ -173,7 +174,7 @@ class TaskClient(LogClient):
                 self._send("expiry", Expire(part.token, part.renewed, self._tick))
 
     def _send_queued(self, command: Command) -> None:
-        if isinstance(command, Cancel | Redirect):
+        if isinstance(command, Cancel | Redirect | Prioritise):
             self._send("queued", replace(command, tick=self._tick))
         elif not isinstance(command, Submit):
             self._send("queued", command)

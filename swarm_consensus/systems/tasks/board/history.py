@@ -7,7 +7,7 @@ which ending it has looked. The board checks the later ones itself. See docs/spe
 from __future__ import annotations
 
 from hashlib import blake2b
-from typing import Any, Literal, get_args
+from typing import get_args
 
 import msgspec
 from msgspec.structs import replace
@@ -16,42 +16,30 @@ from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.systems.tasks.board.archive import LOST, Archive
 from swarm_consensus.systems.tasks.board.board import KEPT, TaskBoard, name_is_taken
-from swarm_consensus.systems.tasks.board.kinds import share_done
+from swarm_consensus.systems.tasks.board.states import TaskSummary, summary_of
 from swarm_consensus.systems.tasks.model.events import StoredEvent
 from swarm_consensus.systems.tasks.model.parts import Ending, OpenTask, TaskOutcome
 from swarm_consensus.systems.tasks.model.task import CONTENT, content_of
-from swarm_consensus.systems.tasks.model.task_data import read_data
 
 NAMES = 100_000  # of ended tasks that are remembered
 EVENTS = 30_000  # that are kept
 _ENDINGS: tuple[Ending, ...] = get_args(Ending)
 _KEY = 8  # bytes of a name's digest
-_OWNERS = 4  # robots that a task's state names
-
-
-class TaskState(msgspec.Struct, frozen=True):
-    """A task. Of one that has ended before the last 100, only the name and the state are known."""
-
-    name: str
-    state: Literal["waiting", "active", "stranded", "done", "failed", "cancelled"]
-    robots: tuple[str, ...] = ()  # that work on it, have finished it, or still have its load
-    share_done: float = 0.0
-    reason: str = ""  # why it is stranded or has failed
-    data: dict[str, Any] = {}  # while it is open
 
 
 class Lookup(msgspec.Struct, array_like=True, frozen=True):
     """A robot's answer to a question for a name."""
 
-    task: TaskState | None  # without its data
+    task: TaskSummary | None
     content: bytes = b""  # as from `content_of`; b'' if the task is older than the history
     is_certain: bool = True  # False: the robot has yet to read a part of the history
-    data: str = ""  # of the task, as JSON
+    lacks_stops: bool = False  # they do not fit into the answer; the board has them
 
-    @property
-    def state(self) -> TaskState | None:
-        """The task with its data."""
-        return self.task and replace(self.task, data=read_data(self.data))
+    def fitted(self, room: int) -> Lookup:
+        """Leave out the stops if the answer would take more than `room` bytes."""
+        if self.task is None or len(msgspec.msgpack.encode(self)) <= room:
+            return self
+        return replace(self, task=replace(self.task, course=replace(self.task.course, stops=())), lacks_stops=True)
 
 
 class EventsPage(msgspec.Struct, array_like=True, frozen=True):
@@ -62,16 +50,6 @@ class EventsPage(msgspec.Struct, array_like=True, frozen=True):
     first: Count  # of `records`; those between it and the one that was asked for are no longer known
     records: list[bytes]
     counts: dict[str, int]  # of the tasks that are open, and of those with each ending
-
-
-def state_of(task: OpenTask | TaskOutcome) -> TaskState:
-    if isinstance(task, TaskOutcome):
-        return TaskState(
-            task.name, task.ending, tuple(filter(None, [task.robot])), float(task.ending == "done"), task.why
-        )
-    robots = tuple([part.robot for part in task.parts if part.robot][:_OWNERS])
-    share, why = round(share_done(task), 3), task.parts[0].stranded
-    return TaskState(task.task.name, task.state, robots, share, why, read_data(task.task.data))
 
 
 def event_archive(disk: Disk) -> Archive:
@@ -130,12 +108,12 @@ class TaskHistory:
     def look_up(self, name: str) -> Lookup:
         self._follow()
         if (entry := self._board.named.get(name)) is not None:
-            return Lookup(replace(state_of(entry), data={}), _content(entry), data=entry.task.data)
+            return Lookup(summary_of(self._board, entry), _content(entry))
         record = self.endings.find(_key(name))
-        task = next((state_of(each) for each in self._board.outcomes if each.name == name), None)
+        task = next((summary_of(self._board, each) for each in self._board.outcomes if each.name == name), None)
         if len(record) != _KEY + CONTENT + 1 or record[-1] >= len(_ENDINGS):
             return Lookup(task, is_certain=self.endings.first_hole == self.endings.end)
-        return Lookup(task or state_of(TaskOutcome(0, name, _ENDINGS[record[-1]])), record[_KEY:-1])
+        return Lookup(task or summary_of(self._board, TaskOutcome(0, name, _ENDINGS[record[-1]])), record[_KEY:-1])
 
     def page(self, number: int, room: int) -> EventsPage:
         """Return the events from a number on that fit into `room` bytes."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, Literal
@@ -23,6 +24,7 @@ from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.kinds import kind_of, share_done
 from swarm_consensus.systems.tasks.board.signed import SignedTasks, name_in
+from swarm_consensus.systems.tasks.board.states import spec_of
 from swarm_consensus.systems.tasks.model.commands import (
     TASKS,
     Cancel,
@@ -30,20 +32,20 @@ from swarm_consensus.systems.tasks.model.commands import (
     Fail,
     Find,
     Place,
+    Prioritise,
     Redirect,
     Submit,
     Update,
     read,
 )
-from swarm_consensus.systems.tasks.model.parts import OpenTask
+from swarm_consensus.systems.tasks.model.parts import OpenTask, TaskCourse
 from swarm_consensus.systems.tasks.model.schema import StopSpec
-from swarm_consensus.systems.tasks.model.task import TaskStop
 from swarm_consensus.systems.tasks.model.task_data import read_data
 from swarm_consensus.systems.tasks.model.texts import at, printable
 
 
 class TaskRow(msgspec.Struct, frozen=True):
-    """One task. Of one that has ended, the log retains only the name, the state and the last three fields."""
+    """One task. Of one that has ended, the log retains neither the kind nor the area."""
 
     name: str
     # submitting, refused: only in `Simulation.tasks`, for a task that is not in the log
@@ -58,31 +60,44 @@ class TaskRow(msgspec.Struct, frozen=True):
     robot: str = ""  # that finished it, made the find, or has its load
     place_m: tuple[float, float] | None = None  # of the find or the load
     reason: str = ""
-    data: dict[str, Any] = {}  # of an open task
+    data: dict[str, Any] = {}
+    due_s: int | None = None  # after its submission
+    left_s: int | None = None  # until then, from now or from its ending; negative if it is late
 
 
-def rows(board: TaskBoard) -> list[TaskRow]:
-    """Return the open tasks in the order of submission, then those that have ended, newest first."""
-    found = [row_of(entry) for entry in board.open.values()]
+def rows(board: TaskBoard, rate: int = 0, now: float | None = None) -> list[TaskRow]:
+    """Return the open tasks in the order of submission, then those that have ended, newest first.
+
+    `left_s` needs the `rate` of the robots' ticks, Hz. `now` is their time, s; by default that of the last command.
+    """
+    found = [(row_of(entry), entry.course()) for entry in board.open.values()]
     for each in reversed(board.outcomes):
-        row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"))
-        found.append(_explained(row, each.robot, each.place, each.why))
-    return found
+        course = board.courses.get(each.number, TaskCourse())
+        row = _with_course(TaskRow(each.name, each.ending, share_done=float(each.ending == "done")), course)
+        found.append((_explained(row, each.robot, each.place, each.why), course))
+    return [
+        _timed(row, course, rate, board.now / rate if now is None else now) if rate else row for row, course in found
+    ]
 
 
 def row_of(entry: OpenTask) -> TaskRow:
     task, part = entry.task, entry.parts[0]
     owners = tuple([each.robot for each in entry.parts if each.robot])
-    stops = list(map(_spec_of, task.stops))
     kind = kind_of(task)
     label, (outline, *holes) = kind.label(task), kind.outline(task)
-    row = TaskRow(task.name, entry.state, label, task.priority, owners, share_done(entry), stops, outline, holes)
-    row = msgspec.structs.replace(row, data=read_data(task.data))
+    row = TaskRow(task.name, entry.state, label, 0, owners, share_done(entry), polygon_m=outline, holes_m=holes)
+    row = _with_course(row, entry.course())
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
 
 
-def _spec_of(stop: TaskStop) -> StopSpec:
-    return StopSpec(stop.place().tolist()[: 2 if stop.z is None else 3], stop.stay_ms / 1000.0, stop.action, stop.name)
+def _with_course(row: TaskRow, course: TaskCourse) -> TaskRow:
+    stops, data = list(map(spec_of, course.stops)), read_data(course.data)
+    return msgspec.structs.replace(row, priority=course.priority, stops=stops, data=data, due_s=course.due_s or None)
+
+
+def _timed(row: TaskRow, course: TaskCourse, rate: int, now: float) -> TaskRow:
+    left = course.time_left(rate, now)
+    return row if left is None else msgspec.structs.replace(row, left_s=math.floor(left))
 
 
 def _explained(row: TaskRow, robot: str, place: Place | None, why: str) -> TaskRow:
@@ -90,21 +105,27 @@ def _explained(row: TaskRow, robot: str, place: Place | None, why: str) -> TaskR
     return msgspec.structs.replace(row, robot=robot, place_m=metres, reason=why)
 
 
-def tasks_table(board: TaskBoard) -> Table:
+def tasks_table(board: TaskBoard, rate: int = 0, now: float | None = None) -> Table:
+    """The arguments are as for `rows`."""
     counts = ", ".join([f"{len(board.open)} open", *(f"{count} {ending}" for ending, count in board.counts.items())])
     left = [f"{robot} has the load of {task}" for robot, task in board.loads.items() if task not in board.named]
     caption = Text(printable("; ".join([counts, *left])))
     table = Table("task", "kind", "state", "priority", "robots", "done", "places", "why", caption=caption)
-    for row in rows(board):
+    for row in rows(board, rate, now):
         places = [f"{stop.place or _point(stop.at_m)} {stop.action}".strip() for stop in row.stops]
         places += [_point(each) for each in row.polygon_m]
         where = _point(row.place_m) if row.place_m else ", ".join(places[:4] + ["..."] * (len(places) > 4))
         share = f"{row.share_done:.0%}" if row.kind else ""
         robots, priority = ", ".join(row.owners) or row.robot, str(row.priority or "")
-        table.add_row(
-            *map(Text, (row.name, row.kind, row.state, priority, robots, share, where, printable(row.reason)))
-        )
+        why = "; ".join(filter(None, [_deadline(row), printable(row.reason)]))
+        table.add_row(*map(Text, (row.name, row.kind, row.state, priority, robots, share, where, why)))
     return table
+
+
+def _deadline(row: TaskRow) -> str:
+    if row.left_s is not None and row.left_s < 0:
+        return f"late by {-row.left_s} s"
+    return f"due in {row.left_s} s" if row.left_s is not None and row.kind else ""
 
 
 def _point(point: Iterable[float]) -> str:
@@ -159,6 +180,8 @@ def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for 
             return f"cancel {name}"
         case Redirect(name, stop):
             return f"redirect {name} to {stop.name or _point(stop.place()[:2])}"
+        case Prioritise(name, priority):
+            return f"give {name} the priority {priority}"
         case Update() as said:
             held = f", {said.phase} with token {said.token}, progress {said.progress}" if said.token else ""
             held += f", apart until tick {said.due}" if said.due else ""

@@ -26,6 +26,11 @@ def redirection(moved: StoredTask) -> Order:
     return Order("redirect", pack_task(moved))
 
 
+def prioritisation(changed: StoredTask) -> Order:
+    """`changed` has the name of the task, and its new priority."""
+    return Order("prioritise", pack_task(changed))
+
+
 def cancellation(name: str) -> Order:
     return Order("cancel", name.encode(errors="replace")[: 4 * NAME])
 
@@ -68,7 +73,7 @@ class SignedTasks:
         board.on_change = self._journal
 
     def objection(self, order: Order) -> str:
-        tasks, history = [] if order.action == "cancel" else read_tasks(order.data), self._history
+        tasks, history = [] if order.action in ("cancel", "prioritise") else read_tasks(order.data), self._history
         taken = _first(history.objection(task.name) for task in tasks) if history and order.action == "task" else ""
         return taken or _first(map(self._objection, tasks))
 
@@ -86,6 +91,12 @@ class SignedTasks:
             why = self._board.cancel(index, name_in(order))
         elif not tasks or (order.action == "redirect" and [len(each.stops) for each in tasks] != [1]):
             why = "the task cannot be read"
+        elif order.action == "prioritise":
+            why = (
+                self._board.prioritise(tasks[0].name, tasks[0].priority)
+                if len(tasks) == 1
+                else "it names several tasks"
+            )
         elif order.action == "redirect":
             why = self._board.redirect(tasks[0].name, tasks[0].stops[0])
         else:

@@ -80,6 +80,15 @@ class TaskValidator:
         except InputError as error:
             raise InputError([each.replace(".stops[0]", "") for each in error.problems]) from None
 
+    def prioritisation(self, content: Mapping[str, Any]) -> StoredTask:
+        """Return a task that has only the ``name`` and the ``priority`` of `content`, or raise `InputError`."""
+        if content.keys() != {"name", "priority"}:
+            keys = ", ".join(map(spell, sorted(content))) or "none"
+            raise InputError([f"prioritise has the keys {keys}, must have name and priority"])
+        spec = self.spec(dict(content), "prioritise")
+        _refuse(text_problems("prioritise.name", spec.name, 1))
+        return StoredTask(spec.name, priority=spec.priority)
+
     def parse_live(self, content: Any, path: str = "task") -> StoredTask:
         """As `parse`, for a running swarm, which has no use for the keys of a simulation."""
         spec = self.spec(content, path)

@@ -21,7 +21,8 @@ from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD
 
 _LOG = logging.getLogger(__name__)
 _REQUIRED = ("name", "from", "to")
-_COLUMNS = (*_REQUIRED, "priority", "robots")
+_MISSPELT = (*_REQUIRED, "priority", "robots")  # a similar name is refused; `due` or `due_date` only gets a note
+_COLUMNS = (*_MISSPELT, "due_s")
 _DATA = "data."
 _MOST_COLUMNS = 16_384  # as in Excel
 _ENCODE = "save it as CSV UTF-8, or name its encoding, as in --encoding cp1252 (Western), cp1250 or cp1251"
@@ -123,8 +124,8 @@ def _meant(column: str, header: set[str]) -> str:
     """Return the known column of which an unknown one is probably a misspelling, or ''."""
     if re.match(r"(data|d[at]{2,4}(?=\.)|date(?=\.))([\W_]|$)", column):
         return f"{_DATA}KEY"
-    absent = [each for each in _COLUMNS if each not in header]
-    near = get_close_matches(column[:40], absent, 1, 0.65) or get_close_matches(column[:40], _COLUMNS, 1, 0.8)
+    absent = [each for each in _MISSPELT if each not in header]
+    near = get_close_matches(column[:40], absent, 1, 0.65) or get_close_matches(column[:40], _MISSPELT, 1, 0.8)
     return next(iter(near or [each for each in absent if each not in _REQUIRED and each[:5] in column]), "")
 
 
@@ -174,11 +175,16 @@ def _notes(header: list[str], rows: _Rows, is_assumed: bool) -> Iterator[str]:
 
 def _task(row: dict[str, str]) -> dict[str, Any]:
     stops = [_place(row.get(key, "")) | {"action": action} for key, action in (("from", LOAD), ("to", UNLOAD))]
-    priority = row.get("priority") or "0"
-    whole = re.fullmatch(r"([+-]?[0-9]{1,9})([.,](?!000$)0*)?", priority)  # 1,000 is ambiguous
     data = {key.removeprefix(_DATA): value for key, value in row.items() if key.startswith(_DATA) and value}
-    task = {"name": row.get("name", ""), "stops": stops, "priority": int(whole[1]) if whole else priority}
+    task = {"name": row.get("name", ""), "stops": stops, "priority": _whole(row.get("priority") or "0")}
+    task |= {"due_s": _whole(row["due_s"])} if row.get("due_s") else {}
     return task | {"robots": row.get("robots", "").replace(",", " ").split(), "data": data}
+
+
+def _whole(text: str) -> int | str:
+    """Return a cell as a whole number, or else as text, which the task's check then refuses."""
+    found = re.fullmatch(r"([+-]?[0-9]{1,9})([.,](?!000$)0*)?", text)  # 1,000 is ambiguous
+    return int(found[1]) if found else text
 
 
 def _place(text: str) -> dict[str, Any]:

@@ -113,7 +113,15 @@ class Redirect(msgspec.Struct, array_like=True, frozen=True, tag=6):
     tick: Count | None = None
 
 
-Command: TypeAlias = Submit | Cancel | Update | Expire | Fail | Find | Redirect
+class Prioritise(msgspec.Struct, array_like=True, frozen=True, tag=7):
+    """Changes the priority of a task. A robot that holds it keeps it."""
+
+    name: Name
+    priority: Annotated[int, Meta(ge=-100, le=100)]
+    tick: Count | None = None
+
+
+Command: TypeAlias = Submit | Cancel | Update | Expire | Fail | Find | Redirect | Prioritise
 _decoder: msgspec.msgpack.Decoder[Command] = msgspec.msgpack.Decoder(Command)
 
 

@@ -26,6 +26,7 @@ EventKind: TypeAlias = Literal[
     "done",
     "failed",
     "cancelled",
+    "prioritised",
 ]
 KINDS: tuple[EventKind, ...] = get_args(EventKind)
 NOTED = 80  # most characters of a milestone's detail

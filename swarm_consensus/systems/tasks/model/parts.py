@@ -7,7 +7,7 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from swarm_consensus.systems.tasks.model.commands import Place, SurveyGap
-from swarm_consensus.systems.tasks.model.task import StoredTask
+from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop
 
 LEASE = 6  # election timeouts for which a robot holds a part without a renewal
 RENEWAL = 2  # election timeouts between two renewals
@@ -35,6 +35,25 @@ class Part(msgspec.Struct, array_like=True, omit_defaults=True):
     taken_by: str = ""  # a lost drone that has photographed it
 
 
+class TaskCourse(msgspec.Struct, array_like=True, frozen=True):
+    """What a task was to do, and when. It is kept beside the outcome. Times are ticks, and 0 if unknown."""
+
+    priority: int = 0
+    stops: tuple[TaskStop, ...] = ()
+    served: int = 0  # stops
+    data: str = ""
+    due_s: int = 0
+    submitted: int = 0
+    assigned: int = 0
+    ended: int = 0
+
+    def time_left(self, rate: int, now: float) -> float | None:
+        """Return the time until the deadline, s, from the ending or else from `now`, s; None if there is none."""
+        if not (self.due_s and self.submitted):
+            return None
+        return self.submitted / rate + self.due_s - (self.ended / rate if self.ended else now)
+
+
 class OpenTask(msgspec.Struct, array_like=True):
     number: int  # unique in this log
     task: StoredTask
@@ -46,6 +65,14 @@ class OpenTask(msgspec.Struct, array_like=True):
     taken: dict[str, list[tuple[int, int]]] = {}  # by robot, the progress whose pictures are on board
     lost: list[str] = []  # drones that have fallen silent in the air, and have not answered since
     submitted: int = 0  # tick; 0 if a version up to 0.5.0 has stored the task in a snapshot
+    assigned: int = 0  # tick at which a robot first got it
+
+    def course(self, ended: int = 0) -> TaskCourse:
+        task = self.task
+        served = min([len(task.stops), *[part.start for part in self.parts]])
+        return TaskCourse(
+            task.priority, task.stops, served, task.data, task.due_s, self.submitted, self.assigned, ended
+        )
 
     @property
     def state(self) -> Literal["waiting", "active", "stranded"]:

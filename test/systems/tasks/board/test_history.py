@@ -9,12 +9,14 @@ import pytest
 from experiments.gateway import delivery, depot
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from swarm_consensus import InputError, Simulation
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.tasks.board.archive import Archive
 from swarm_consensus.systems.tasks.board.board import KEPT, STALE, TaskBoard
 from swarm_consensus.systems.tasks.board.history import TaskHistory
+from swarm_consensus.systems.tasks.board.listing import board_from, rows
 from swarm_consensus.systems.tasks.deliveries.spreadsheet import read_deliveries
 from swarm_consensus.systems.tasks.model.commands import Cancel, Submit, pack
 from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, content_of
@@ -37,7 +39,9 @@ def test_a_name_is_remembered_after_a_restart_but_is_in_no_snapshot():
     size = len(board.snapshot())
     end(board, range(1200, 3000))
     history.flush()
-    assert len(board.snapshot()) < size + 200
+    assert (
+        len(board.snapshot()) < size + 4 * KEPT
+    )  # the number of each outcome and each course takes up to 2 bytes more
     restarted = TaskHistory(again := TaskBoard(), disk)
     again.restore(board.snapshot())
     found = restarted.look_up("1000")
@@ -142,3 +146,14 @@ def test_a_repetition_on_the_topic_gets_the_state_and_other_content_is_refused()
             sim.step()
         assert [reply(delivery("a"))[key] for key in ("accepted", "state")] == [True, "done"]
         assert "choose another" in reply(delivery("a", priority=1))["reason"]
+
+
+def test_a_snapshot_keeps_the_courses_of_the_latest_outcomes_and_an_older_one_opens_without() -> None:
+    board = TaskBoard()
+    for number in range(KEPT + 1):
+        board.apply(0, pack(Submit((replace(task(str(number)), data='{"a":1}', due_s=2),), tick=50 * number)))
+        board.apply(0, pack(Cancel(str(number), 50 * number + 35)))  # 1.5 s late at 10 Hz
+    again = board_from(board.snapshot())
+    assert (len(again.courses), rows(again, 10)[0].data, rows(again, 10, 1e6)[0].left_s) == (KEPT, {"a": 1}, -2)
+    older = board_from(msgspec.msgpack.encode(msgspec.msgpack.decode(board.snapshot(), strict=False)[:-1]))
+    assert (rows(older, 10)[0].state, rows(older, 10)[0].left_s) == ("cancelled", None)

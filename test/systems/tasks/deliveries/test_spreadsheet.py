@@ -103,3 +103,8 @@ def test_the_command_passes_the_encoding(tmp_path, capsys):
     assert main(["task", "add", str(tmp_path / "orders.csv"), "--scenario", "warehouse", "--encoding", "latin"]) == 2
     assert main(["task", "add", str(tmp_path / "orders.csv"), "--scenario", "warehouse", "--encoding", "hex"]) == 2
     assert capsys.readouterr().err.count("which is not known") == 1
+
+
+def test_a_deadline_is_read_and_a_column_with_a_date_stays_unused(tmp_path):
+    (path := tmp_path / "orders.csv").write_text("name;from;to;Due_s;due\na;x;y;600,0;Monday\nb;x;y;;Friday\n")
+    assert [task.get("due_s") for task in read_deliveries(path).values()] == [600, None]
