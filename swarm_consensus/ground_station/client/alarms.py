@@ -10,7 +10,7 @@ from typing import Literal
 
 import msgspec
 
-from swarm_consensus.ground_station.client.concerns import RAISE_S, SETTLE_S, Concern, robot_concerns
+from swarm_consensus.ground_station.client.concerns import JOIN_S, RAISE_S, SETTLE_S, Concern, robot_concerns
 from swarm_consensus.ground_station.client.standstill import WAIT_S, StandstillWatch
 from swarm_consensus.ground_station.client.zones import ZoneState, zone_states
 from swarm_consensus.robot.messages import Status
@@ -22,7 +22,6 @@ from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.zones.public import DOOR_SHUT, LOST_HOLDER, TOO_FAST
 
 REVIEW_S = 0.25  # between two evaluations of the alarms
-ELECTION_S = 30.0  # without a leader, after which the log needs a person
 
 
 class Alarm(msgspec.Struct, frozen=True):
@@ -90,7 +89,7 @@ def _log_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
     logs = {name: each for name, status in running.items() for each in status.reports_of(LogStatus)}
     if logs and not any(each.leader for each in logs.values()):
         text = "the log has no leader, so it takes no orders; start a majority of its voters, within radio contact"
-        yield Concern("", "no_leader", "warning", text, affects=tuple(logs), patience=ELECTION_S)
+        yield Concern("", "no_leader", "warning", text, affects=tuple(logs), patience=JOIN_S)
 
 
 def dead_spot_s(scenario: Scenario, name: str, last: Status | None) -> float:

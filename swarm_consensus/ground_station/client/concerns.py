@@ -14,8 +14,11 @@ from swarm_consensus.systems.zones.public import ZoneStatus
 RAISE_S = 5.0  # s for which a warning must last; shorter stops are normal while robots join or drop a link
 SETTLE_S = 2.0  # s for which a condition must be absent to have ended
 BLOCKED_S = 20.0  # s in which a person steps aside, or the robot finds another way
+JOIN_S = 30.0  # s in which robots that start find each other and elect a leader
 LOW = 0.15  # state of charge below which a warning is raised
 UNREADY = (LifeState.BOOTING, LifeState.PREFLIGHT)
+_JOINING = (Reason.WAITING_FOR_ROBOT, Reason.NOT_ACKNOWLEDGED, Reason.NO_QUORUM, Reason.ORDERS_UNKNOWN)
+_PATIENCE = {Reason.BLOCKED: BLOCKED_S, **dict.fromkeys(_JOINING, JOIN_S)}
 _UNCONTROLLED = (LifeState.PILOT, LifeState.FAILSAFE)
 
 
@@ -130,8 +133,7 @@ def robot_concerns(name: str, status: Status, names: Collection[str]) -> Iterato
         yield Concern(name, "preflight", "warning", f"not ready: {status.text}", latches=False)
         return
     elif stop in (StopClass.HELD, StopClass.UNFIT):
-        patience = BLOCKED_S if reason is Reason.BLOCKED else RAISE_S
-        yield Concern(name, "stopped", "warning", status.text, patience=patience)
+        yield Concern(name, "stopped", "warning", status.text, patience=_PATIENCE.get(reason))
     if status.vehicle is not None and status.vehicle.fix is not Fix.GOOD and reason is not Reason.GNSS:
         yield Concern(name, "fix", "warning", f"GNSS: {status.vehicle.fix.value}")
     if status.charge is not None and status.charge < LOW and reason is not Reason.LOW_BATTERY:

@@ -11,8 +11,8 @@ from msgspec import structs
 from support.zoned_world import zone
 
 from swarm_consensus import Simulation
-from swarm_consensus.ground_station.client.alarms import ELECTION_S, AlarmWatch
-from swarm_consensus.ground_station.client.concerns import BLOCKED_S, RAISE_S, SETTLE_S, STOP_CLASSES
+from swarm_consensus.ground_station.client.alarms import AlarmWatch
+from swarm_consensus.ground_station.client.concerns import BLOCKED_S, JOIN_S, RAISE_S, SETTLE_S, STOP_CLASSES
 from swarm_consensus.ground_station.client.standstill import SLOW_S, STARVED_S, WAIT_S
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.run.experiment import resolve
@@ -69,6 +69,7 @@ def test_a_robot_that_stands_with_a_task_is_an_alarm_whatever_its_reason(reason)
         (status(reason=Reason.ARRIVED), {}),
         (status(mode="halted by ada", reason=Reason.HALTED), {}),
         (status(mode="no scan", reason=Reason.NO_SCAN), {"stopped a": RAISE_S}),
+        (status(mode="joining", reason=Reason.NO_QUORUM), {"stopped a": JOIN_S}),
         (status(mode="empty", reason=Reason.LOW_BATTERY), {"fault a": 0}),
         (waits_for("a wall", Reason.BLOCKED), {"stopped a": BLOCKED_S, "standstill a": WAIT_S}),
         (status("staying"), {"standstill a": 400 + SLOW_S}),
@@ -77,7 +78,7 @@ def test_a_robot_that_stands_with_a_task_is_an_alarm_whatever_its_reason(reason)
         (status(zones={"shut": ("gate",)}), {"door_shut a": RAISE_S}),
         (status(work={"open": 2}), {"tasks_not_taken a": WAIT_S}),
         (status(work={"stranded": ("why",), "stranded_on": ("c",)}), {"stranded c": 0}),
-        (status(reports=(LogStatus("", 1, 0, 0, ""),)), {"no_leader a": ELECTION_S}),
+        (status(reports=(LogStatus("", 1, 0, 0, ""),)), {"no_leader a": JOIN_S}),
     ],
 )
 def test_the_time_until_an_alarm(robot, alarms):

@@ -220,7 +220,7 @@ export class Orders {
       question: `Change the priority of ${name}?`,
       verb: "Change",
       confirm: true,
-      fields: [{ name: "priority", label: "Priority", type: "number", min: -100, max: 100, value: String(priority), required: true }],
+      fields: [{ name: "priority", label: "Priority", type: "number", min: -100, max: 100, placeholder: String(priority), required: true }],
       send: (_, values) => this.link.send({ order: ["prioritise", JSON.stringify({ name, priority: Number(values.priority) })], to: [] }),
     });
   }
