@@ -137,3 +137,12 @@ def test_the_text_topics_of_a_users_system_are_guarded() -> None:
         agent.subscriptions()["number"](text)
     assert agent.publications()["numbers"] == ["7"]
     assert any("ValueError" in sim.step().status[0].mode for _ in range(20))
+
+
+@pytest.mark.slow
+def test_an_unsigned_request_changes_the_priority_of_an_open_task() -> None:
+    wires = Wires(WORLD)
+    assert wires.reply("submit", {"name": "slow", "stops": [{"at_m": [0, 0], "stay_s": 500}], "due_s": 90})["accepted"]
+    assert wires.reply("prioritise", {"name": "slow", "priority": 4})["accepted"]
+    assert [(row.priority, row.due_s, 80 < row.left_s < 90) for row in wires.sim.tasks()] == [(4, 90, True)]
+    assert "no open task" in wires.reply("prioritise", {"name": "other", "priority": 4})["reason"]
