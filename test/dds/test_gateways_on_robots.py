@@ -58,7 +58,8 @@ class Warehouse:
         self.acknowledged += is_due and status in (200, 201)
 
     def _listen(self, connection, _):
-        stream = request(connection, "GET", f"/events?after={self.events[-1]['number'] if self.events else 0}")
+        after = self.events[-1]["number"] if self.events else 0
+        stream = request(connection, "GET", f"/events?alarms=false&after={after}")
         while not self.is_over.is_set() and (line := stream.readline()).endswith(b"\n"):
             self.events += [json.loads(line[6:])] if line.startswith(b"data: ") else []
 
