@@ -100,7 +100,8 @@ class ZonesComponent(SystemComponent):
         if (context.tick + self._robot.config.index) % self._every == 0:
             self._review(context)
         if access is not None and (coverage := self._coverage) is not None:
-            coverage.update(context, approach.crossing, rule.touched & approach.limited, approach.needed)
+            ahead = approach.crossing.later.union(approach.crossing.distances)
+            coverage.update(context, ahead, rule.touched & approach.limited, approach.needed)
             pushed = self._pushes(context) | coverage.sought
             reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}

@@ -12,7 +12,6 @@ from typing import Final
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
-from swarm_consensus.systems.zones.crossing import Crossing
 from swarm_consensus.utilities.arrays import Array
 
 _EARLIER_S: Final = 1.0  # before the last frame was received, at which a robot was well within the coverage
@@ -40,8 +39,8 @@ class ZoneCoverage:
         self.sought: set[int] = set()
         self.place: Array | None = None
 
-    def update(self, context: TickContext, crossing: Crossing, touched: set[int], needed: set[int]) -> None:
-        """The body may touch some zones, and the robot has `needed` others for its next `crossing`."""
+    def update(self, context: TickContext, ahead: frozenset[int], touched: set[int], needed: set[int]) -> None:
+        """Some zones lie `ahead` on the path, the body may have `touched` some, and the `needed` ones come next."""
         if not self._is_used:
             return
         access, leases = self._access, self._access.leases
@@ -50,7 +49,7 @@ class ZoneCoverage:
             access.doors.assume_open(door, leases.renewed(door))
         if context.is_unheard and not needed <= access.permitted:
             self.sought |= needed
-        self.sought &= crossing.later.union(crossing.distances).difference(touched, access.shut)
+        self.sought &= ahead.difference(touched, access.shut)
         self.place = self._track[0] if self._track and not self.sought <= access.permitted else None
 
     def _keep(self, context: TickContext, touched: set[int]) -> None:
