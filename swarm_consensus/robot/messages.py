@@ -210,6 +210,7 @@ class Status:
     behaviour: str = ""  # the one that it runs: the mission's, unless an order has replaced it
     internal_error: str = ""  # the exception in a shipped system that stops it, or else the latest that it has survived
     law: LawStep | None = None  # None unless the mission's motion law, or a policy, drives the robot
+    taken_out: tuple[str, ...] = ()  # lost robots that an operator has declared off the floor
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

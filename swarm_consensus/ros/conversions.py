@@ -261,6 +261,8 @@ def _swarm_values(status: Status) -> dict[str, str]:
         values["awaited"] = awaited
     if status.law is not None:
         values["law"] = msgspec.json.encode(status.law).decode()
+    if status.taken_out:
+        values["taken_out"] = " ".join(status.taken_out)
     if status.members:
         values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
     return values | _body_values(status) | _territory_values(status)
@@ -295,6 +297,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             velocity=_vector(values["velocity_m_s"]),
             held=tuple(values["held"].split()),
             lost=tuple(values["lost"].split()),
+            taken_out=tuple(values.get("taken_out", "").split()),
             awaited=tuple(values.get("awaited", "").split()),
             members=tuple(
                 (robot, stage) for robot, stage in map(str.split, filter(None, values.get("members", "").split("; ")))

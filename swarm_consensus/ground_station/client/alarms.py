@@ -42,7 +42,7 @@ class FleetConcerns:
         self._scenario = scenario
         self._standstills = StandstillWatch()
         self.last: dict[str, Status] = {}  # by robot, however old
-        self.gone: set[str] = set()  # robots that have left, are away or are retired
+        self.gone: set[str] = set()  # robots that have left, are away, retired or taken out
 
     def review(self, statuses: Mapping[str, Status | None], now: float) -> list[Concern]:
         """Take each robot's recent status, or None if it is silent."""
@@ -51,6 +51,7 @@ class FleetConcerns:
         self.last |= heard
         if heard:
             self.gone = {name for each in heard.values() for name, stage in each.members if stage != "joining"}
+            self.gone |= {name for each in heard.values() for name in each.taken_out}
         self.gone |= {name for name, each in self.last.items() if each.reason is Reason.LEFT}
         standstills = list(self._standstills.review(statuses, zones, now))
         own = [

@@ -193,6 +193,7 @@ class SwarmPicture:
         leaving = {self.names[robot]: "left" for robot, status in self.status.items() if status.reason is Reason.LEFT}
         claims = newest_claims(self.status.values(), len(self.names)).items()
         leaving |= {self.names[robot]: "away" for robot, (_, stage) in claims if stage is ClaimStage.REVOKED}
+        leaving |= {name: "away" for status in self.running(now).values() for name in status.taken_out}
         stages = (self._stages.get(name) or leaving.get(name, "") for name in self.names)
         return [
             stage if stage != "joining" and not self.is_heard(robot, now) else "" for robot, stage in enumerate(stages)

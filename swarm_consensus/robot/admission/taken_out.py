@@ -33,16 +33,18 @@ class TakenOutRobots:
         self._zones = {zone.name: shapely.Polygon(zone.corners) for zone in config.zones}
         self._from_zones: dict[str, int] = {}  # by name: tick of a `free` of the zone in which the robot was
         self._dropped: set[int] = set()  # the robots for whose states the order stands in
+        self.names: tuple[str, ...] = ()  # of the robots that are declared off the floor
         self._own = -1  # tick of the newest order about this robot that it has waited for
 
     def update(self, neighbours: Neighbours, tick: int) -> None:
         if not self._orders.freed and not self._dropped:
             return
         self._widen(neighbours)
+        declared = taken_out(self._config, self._orders, neighbours)
+        self.names = tuple([self._config.roster[robot].name for robot in declared])
         if neighbours.pairing is not None:  # scanners keep the robots apart, and no space is closed
             return
         self._announce_return(neighbours, tick)
-        declared = taken_out(self._config, self._orders, neighbours)
         for robot in sorted(self._dropped):
             may_move = neighbours.liveness.quorate(tick + 1) and not neighbours.lease.is_stationary(robot, tick + 1)
             if robot not in declared or may_move:

@@ -211,7 +211,7 @@ class OperatorsComponent(SystemComponent):
 
     def status(self) -> Mapping[str, Any]:
         orders = self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)
-        return {"orders": orders, "reports": self._rulings.reports(self._tick)}
+        return {"orders": orders, "reports": self._rulings.reports(self._tick), "taken_out": self._taken_out.names}
 
     def refused(self) -> Mapping[str, int]:
         return self.desk.refused

@@ -6,6 +6,7 @@ import pytest
 from two_halls import OPERATED, arrive, box, halls, judged, opening, order, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.ground_station.client.alarms import AlarmWatch
 
 CONTROL = {"rate_hz": 10, "redundancy": 0, "lost_after_s": 2.5}
 FAILURE = {"robot": "r2", "crash_s": 3, "removed_s": 4}  # once the log has begun
@@ -33,7 +34,14 @@ def test_robots_drive_through_the_place_of_one_that_was_taken_out(starts: str) -
     simulation = doorway(free(8), faults=[FAILURE], control=CONTROL | {"starts": starts})
     until(simulation, 8.0)
     assert simulation.state.positions[1, 0] < -1.0
+    watch, before = (
+        AlarmWatch(simulation.scenario),
+        dict(zip(simulation.state.names, simulation.state.status, strict=True)),
+    )
+    watch.update(before, 0.0)
+    assert ("silent", ("r2",)) in [(each.cause, each.robots) for each in watch.update(before, 8.0)]
     arrive(simulation)
+    assert watch.update(dict(zip(before, simulation.state.status, strict=True)), simulation.state.time) == []
 
 
 @pytest.mark.slow
