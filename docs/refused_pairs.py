@@ -79,8 +79,10 @@ FEATURES = {
     "capacity": feature("A zone with a `capacity`", LOG, f"zones: [{{name: aisle, polygon_m: {SQUARE}, capacity: 1}}]"),
     "choices": feature("`choices`", "choices: [{name: cruise, kind: policy}]"),
     "claims": feature("`claims`", DOCK, "claims: {}"),
+    "computers": feature("`agreement.computers`", "radio: {access_points_m: [[0, 0]]}", "agreement: {computers: [pc]}"),
     "coverage": feature("The behaviour `coverage`", "mission: {behaviour: coverage}"),
     "decisions": feature("`decisions`", MEETING),
+    "direct radio": feature("No `radio.access_points_m`", "radio: {access_points_m: []}"),
     "door": feature("A zone with `door: true`", LOG, f"zones: [{{name: gate, polygon_m: {SQUARE}, door: true}}]"),
     "drone": feature(
         "A multirotor", "{robots: [{name: drone, vehicle: multirotor, position_m: [6, 0, 3]}], altitude_m: [1, 8]}"
@@ -129,6 +131,7 @@ REFUSED = {
     "added": ("choices", "decisions", "sight links"),
     "scanner separation": ("drone", "no scanner", "apart", "redundancy"),
     "redundancy": ("access points",),
+    "computers": ("direct radio", "squads", "apart", "drone", "added"),
     "terrain": ("rover", "pedestrians", "low obstacle"),
     "drone": ("door",),
     "multirotors": ("footprint",),
@@ -146,7 +149,7 @@ def merged(world: Any, keys: Any) -> Any:
     """Merge mappings by their keys, and lists of entries by their names. Any other value replaces the world's."""
     if isinstance(world, dict) and isinstance(keys, dict):
         return world | {key: merged(world.get(key), value) for key, value in keys.items()}
-    if isinstance(world, list) and isinstance(keys[0], dict):
+    if isinstance(world, list) and keys and isinstance(keys[0], dict):
         by_name = [{entry.get("name", str(entry)): entry for entry in entries} for entries in (world, keys)]
         return sorted(merged(*by_name).values(), key=lambda entry: entry.get("added", False))  # added robots come last
     return keys

@@ -8,12 +8,12 @@ from pathlib import Path
 from rich.console import Console
 
 from swarm_consensus.ros.sim.runner import check_ros, run_dds
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import Drive, execute, make_world, resolve, show
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.run.run_record import Run
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 
 __all__ = ["Drive", "Run", "make_world", "resolve", "run", "show"]

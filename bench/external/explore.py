@@ -36,7 +36,6 @@ from _support import store
 
 from swarm_consensus.evaluation.exploration import MOST, ScannedArea
 from swarm_consensus.motion.excursion import ExcursionPhase
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
@@ -44,6 +43,7 @@ from swarm_consensus.run.run_record import RunRecord
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.maps.occupancy import read_cells
 from swarm_consensus.scenario.maps.outlines import polygons_of, without_holes
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.utilities.arrays import Array
 
 SIDE, WALL, DOOR = 20.0, 0.2, 1.4  # m, of a generated floor

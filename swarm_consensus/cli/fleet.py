@@ -80,6 +80,9 @@ def _make(args: argparse.Namespace) -> int:
         start = ", ".join(f"{value:g}" for value in robot.position[: robot.model.dims].round(3).tolist())
         where = "anywhere" if made.anywhere else f"at {start} m, faces {robot.heading:.2f} rad"
         sys.stdout.write(f"{made.folder / robot.name}: starts {where}\n")
+    sys.stdout.writelines(
+        f"{made.folder / name}: computer, which votes and needs no vehicle\n" for name in made.computers
+    )
     for name in made.devices:
         sys.stdout.write(f"{made.folder / name}: key of a device (dock or job executor)\n")
     with_keys = f", with the keys of {', '.join(made.people)}" if made.people else ""

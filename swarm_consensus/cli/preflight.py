@@ -52,7 +52,6 @@ def _verifier(args: argparse.Namespace, path: Path, scenario: Scenario, names: t
 
 
 def _preflight(args: argparse.Namespace) -> int:
-    import numpy as np  # noqa: PLC0415 - lazy imports keep --help fast
 
     from swarm_consensus.ground_station.preflight.checks import Problem, digest, settings_digest  # noqa: PLC0415
     from swarm_consensus.ground_station.preflight.report import page, swarm_problems  # noqa: PLC0415
@@ -61,13 +60,13 @@ def _preflight(args: argparse.Namespace) -> int:
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.scenario.checks.fleet import deployment_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
-    from swarm_consensus.scenario.placement import place  # noqa: PLC0415
+    from swarm_consensus.scenario.placement import placed_roster  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
 
     path = find_world(args.world)
     scenario = load(path)
     sys.stderr.writelines(f"swarm: warning: {args.world}: {text}\n" for text in deployment_warnings(scenario))
-    configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)))
+    configs = agent_configs(scenario, placed_roster(scenario))
     names, link = configs[-1].names, link_of(args, path)
     collector = ReportCollector(len(names), scenario.control.rate_hz, _verifier(args, path, scenario, names))
     check_ros("swarm preflight")

@@ -10,8 +10,6 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-import numpy as np
-
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.flight_record import events
@@ -29,7 +27,7 @@ from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret
-from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.systems.external.public import ExternalControl
 from swarm_consensus.systems.shared_map.public import SharedMapComponent
 from swarm_consensus.utilities.plugins import file_digest, is_inside, local_folders, restricted
@@ -125,7 +123,7 @@ def _changed_modules(header: SessionHeader) -> list[str]:
 def _config(session: FlightSession, plugins: Collection[str]) -> AgentConfig:
     header, scenario = session.header, session.scenario(plugins)
     with restricted(plugins):
-        configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)), rejoin=header.rejoin)
+        configs = agent_configs(scenario, placed_roster(scenario), rejoin=header.rejoin)
     if header.index >= len(configs):
         raise FlightRecordError(f"{session.segments[0]}: its world has no robot {header.robot!r}")
     return replace(

@@ -114,6 +114,8 @@ class Task:
         Indices of the robots that do no work, and keep the others connected to the base.
     informed : int
         Number of robots that know the goal. 0 if the world file does not list them, so that all know it.
+    computers : tuple of int
+        Indices of the voters that have no body. They count in `Briefing.count`, but are in no `Situation`.
     """
 
     behaviour: str
@@ -137,6 +139,12 @@ class Task:
     stay: float | None = None
     relays: tuple[int, ...] = ()
     informed: int = 0
+    computers: tuple[int, ...] = ()
+
+    @property
+    def idle(self) -> tuple[int | None, ...]:
+        """The indices that take no part in the work: the base or None, the relays and the computers."""
+        return (self.base, *self.relays, *self.computers)
 
     def workers(self, situation: Situation) -> NDArray[np.bool_]:
         """Return the mask of the other robots that share the work, shape (k,): neither the base nor relays."""

@@ -9,6 +9,7 @@ from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.robot.computer import advance_computer, fault_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
@@ -82,7 +83,7 @@ class Agent:
         if self._given.tick < 0:
             robot.switch_on(tick)
         self._given, admission.unready = given, self.unready
-        pose = tracking.observe(given, admission.started)
+        pose = None if self.config.is_computer else tracking.observe(given, admission.started)
         self._notes = robot.radio.receive(given.frames, tick, robot.guidance.mission.topic)
         sortie.vehicle.observe(given, pose)
         is_apart = robot.neighbours.is_apart and admission.started  # after a restart it goes on without admission
@@ -96,13 +97,16 @@ class Agent:
     def _agree(self) -> None:
         """Run the systems' protocols, and take over the orders that they have settled."""
         robot = self.parts
-        robot.systems.act(robot.shield.setpoint if robot.admission.started else None)
+        robot.systems.act(robot.shield.setpoint if robot.admission.started and robot.shield.is_placed else None)
         robot.guidance.follow_orders(robot.admission.fleet)
 
     def _advance(self) -> None:
         """Check the vehicle, and advance the state machines."""
         robot, given, tick, notes = self.parts, self._given, self._given.tick, self._notes
         shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
+        if self.config.is_computer:
+            advance_computer(robot, given)
+            return
         if not shield.is_placed:
             sortie.boot(tick)
             return
@@ -127,7 +131,10 @@ class Agent:
         robot, now = self.parts, self._now
         guidance, shield, tracking = robot.guidance, robot.shield, robot.tracking
         if now is None:
-            self.decision = TickDecision(no_odometry(robot) or robot.admission.leaves)
+            is_computer = self.config.is_computer
+            self.decision = TickDecision(
+                fault_of(robot) if is_computer else no_odometry(robot) or robot.admission.leaves
+            )
             return STOP
 
         # Propose. Nothing here can break a guarantee.
@@ -142,11 +149,11 @@ class Agent:
         return self.gated(tracking.command(step, stop, self.decision), now.tick)
 
     def _send(self) -> bytes:
-        robot, now = self.parts, self._now
-        if now is None:
+        robot = self.parts
+        if self._now is None and not self.config.is_computer:
             return b""
         topic = robot.guidance.mission.topic
-        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, now.tick)
+        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, self._given.tick)
 
     def _output(self, command: VelocityCommand, frame: bytes, report: bool) -> TickOutput:
         return TickOutput(command, frame, status_of(self.parts, self._given, self.decision) if report else None)

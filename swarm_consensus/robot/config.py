@@ -79,6 +79,7 @@ class AgentConfig(SafetyConfig):
     takeover: int = 0  # ticks for which a joystick's command is valid; 0 if it is not in ``external.takeover``
     graph: GraphSchedule | None = None  # whom a law listens to; None: the robots that it hears directly
     assist: bool = True  # False: only the shield changes the command of the mission's behaviour or of a policy
+    computers: tuple[int, ...] = ()  # indices of the members that count in every quorum, but have no body or position
 
     @property
     def dims(self) -> int:

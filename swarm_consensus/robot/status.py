@@ -13,6 +13,8 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.territory import ClaimStage
 
+_COMPUTER = "running as a computer"
+
 
 def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     """Return the status at the end of a tick."""
@@ -48,6 +50,9 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         status.detail = cause.detail
         status.awaited = cause.awaited
         status.faulty = cause.reason is Reason.FAULT
+    elif robot.config.is_computer:
+        status.reason = Reason.ARRIVED
+        status.errand = _COMPUTER
     elif life.state is LifeState.IN_SWARM:
         _report_progress(status, robot)
     if shield.filter.teammates is not None:

@@ -22,7 +22,6 @@ from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation.recovery import reporting_full_disk
 from swarm_consensus.evaluation.verdict import table
 from swarm_consensus.evaluation.video import Film
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.folder import create_folder, logging_to
 from swarm_consensus.run.interrupts import deferred_interrupts, discard_output_to_closed_terminal, stop_signals
 from swarm_consensus.run.options import Options, WorldSource
@@ -35,6 +34,7 @@ from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse, with_built_in_keys
 from swarm_consensus.scenario.reading.refit import with_duration, with_robots, with_vehicle
 from swarm_consensus.scenario.syntax.text import write
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World

@@ -13,10 +13,10 @@ from swarm_consensus.robot.agent import Agent, tick_together
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.messages import ExternalInput, TickInput, TickOutput
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 
 

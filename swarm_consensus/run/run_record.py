@@ -23,14 +23,15 @@ from swarm_consensus.evaluation.recovery import finish, save_map, save_verdict
 from swarm_consensus.evaluation.report import map_png, plot_map, read_run, write_report
 from swarm_consensus.evaluation.series import SeriesFile, save_series, series_of
 from swarm_consensus.evaluation.verdict import Verdict, judge
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
@@ -189,7 +190,8 @@ class RunRecord:
     def save(self, folder: Path, verdict: Verdict) -> Run:
         """Write the robots' disks, the series, the discovered map, the recording, the verdict and the report."""
         scenario = self.scenario
-        self._disks.keep(folder / FOLDER, self.monitor.names)  # before the last checkpoint, which means "complete"
+        for disks in (self._disks, self._engine.computers.disks):  # before the last checkpoint, which means "complete"
+            disks.keep(folder / FOLDER, roster_names(scenario))
         with infrequent_collection():
             if self._checkpoints is None:
                 save_series(folder, self.series())

@@ -46,7 +46,7 @@ class PeerCensus:
                 self.heard.append(robot)
                 if robot not in lost:
                     self.running.append(robot)
-            elif robot in silent.accounted:
+            elif robot in silent.accounted or robot in silent.computers:
                 self.heard_bits |= 1 << robot
             elif robot not in silent.absent:
                 self.heard_bits &= ~(1 << robot)

@@ -95,6 +95,12 @@ class SafetyConfig:
     terrain: Terrain | None
     zones: tuple[Zone, ...]
     teammates: TeammateModel | None
+    computers: tuple[int, ...]
+
+    @property
+    def is_computer(self) -> bool:
+        """Whether this member of the roster has no body."""
+        return self.index in self.computers
 
     @property
     def restarted(self) -> bool:

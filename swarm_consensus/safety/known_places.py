@@ -70,7 +70,8 @@ class KnownPlaces:
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
         for peer in peers:
             self.add(peer, config.period)
-        self.steps[own] = 0.0
+        for robot in (own, *config.computers):
+            self.steps[robot] = 0.0
 
     def add(self, peer: Peer, period: float) -> None:
         """Use the next row for a robot, which has no state yet."""

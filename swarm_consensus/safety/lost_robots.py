@@ -33,6 +33,8 @@ class LostRobots:
         The robots that need no state, because they are in their territories, off the site, or left to scanners.
     floors
         By robot index, the tick before which states are obsolete, because the robot was taken elsewhere.
+    computers
+        The members without a body. They need no state, and the position in their frames is ignored.
     doubted
         A lost robot that may have moved on the grants of one that has restarted; set by `travel_ticks`.
     """
@@ -52,6 +54,9 @@ class LostRobots:
         self.departed: dict[int, int] = {}
         self.accounted: set[int] = set()
         self.floors: vec[i64] = vec[i64]([0] * ROWS)
+        self.computers: tuple[int, ...] = config.computers
+        for robot in self.computers:
+            self.floors[robot] = FOR_EVER
         self.doubted: int | None = None
 
     def find(self, tick: i64) -> list[int]:

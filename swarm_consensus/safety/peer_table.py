@@ -342,7 +342,8 @@ class PeerTable:
     def _leave_to_scanners(self, oldest: int) -> None:
         """Drop the states from before a tick, and need no others of these robots."""
         for robot in range(int(self.places.count)):
-            if max(self.newest(robot), self.liveness.boot) < oldest and not self.silent.is_covered(robot):
+            is_old = max(self.newest(robot), self.liveness.boot) < oldest
+            if is_old and not self.silent.is_covered(robot) and robot not in self.silent.computers:
                 self.silent.accounted.add(robot)
                 self.forget(robot, oldest - 2)
 
@@ -407,6 +408,8 @@ class PeerTable:
         places = self.places
         if not self.is_stationary(robot) or robot in self.silent.departed:
             return
+        if self._config.is_computer:
+            return  # robots limit their travel only towards a body
         if 0 <= places.ticks[robot] < self.lease.last[robot]:
             return  # the limit applies to its last state, which other robots have and will relay
         if not self.is_confined and self.knows_place(robot):  # else it has not limited its travel for this robot

@@ -14,6 +14,8 @@ from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.plugins.system import System, UserSystem
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
@@ -24,8 +26,17 @@ from swarm_consensus.scenario.dead_spots import teammates_of
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.graphs import schedule_of
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
-from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links, unlocated
+from swarm_consensus.scenario.placement import (
+    PlacedRobot,
+    blocking,
+    prisms,
+    solids,
+    start_links,
+    unlocated,
+    with_computers,
+)
 from swarm_consensus.scenario.places import corridor_of, destination_of
+from swarm_consensus.scenario.registry import IN_LOG
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
 from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
@@ -39,6 +50,8 @@ def agent_configs(
 ) -> tuple[AgentConfig, ...]:
     """Return the configurations of all robots of a validated scenario, in roster order.
 
+    They include those of the computers only if `robots` do (`with_computers`).
+
     With `rejoin`, robots restart anywhere and have no initial links. Without `equipped`, no system's code is loaded,
     which suits callers that need only positions and sizes.
     """
@@ -46,9 +59,12 @@ def agent_configs(
     anywhere = control.starts == "anywhere"
     if anywhere:  # the starts are the simulation's ground truth, which no task or system may pass on
         robots = [unlocated(robot) for robot in robots]
-    links = start_links(scenario, () if anywhere else robots)
+    is_whole = any(robot.is_computer for robot in robots)
+    members, robots = with_computers(scenario, robots), [robot for robot in robots if not robot.is_computer]
+    computers = tuple([index for index, each in enumerate(members) if each.is_computer])
+    links = start_links(scenario, () if anywhere else members)
     placed = not (rejoin or anywhere)
-    roster = tuple(peer_of(robot, anywhere) for robot in robots)
+    roster = tuple(peer_of(robot, anywhere) for robot in members)
     obstacles = tuple(prisms(scenario))
     walls = tuple(solids(scenario, known_only=True))
     for wall in walls:
@@ -85,7 +101,7 @@ def agent_configs(
             fence=fence,
             altitude=band,
             terrain=terrain,
-            task=_own_task(scenario, robot, robots),
+            task=_own_task(scenario, robot, members),
             trust=trust,
             blocking=tuple(blocking(scenario, known_only=True)),
             walls_block=scenario.radio.walls == "block",
@@ -93,7 +109,7 @@ def agent_configs(
             walls=walls,
             people=None if people is None else PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),
-            systems=tuple(filter(None, [system.equipment(scenario, robot, robots) for system in systems])),
+            systems=_equipment(scenario, systems, robot, robots),
             anywhere=anywhere,
             fingerprint=fingerprint,
             begins=anywhere and not rejoin,
@@ -105,13 +121,24 @@ def agent_configs(
             takeover=timeout if is_listed(robot.name, scenario.external.takeover) else 0,
             graph=graph,
             assist=scenario.mission.assist,
+            computers=computers,
         )
-        for index, robot in enumerate(robots)
+        for index, robot in enumerate(members)
     )
-    founders = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added)
+    founders = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added) + len(computers)
     if teammates is not None:
         configs = _with_passages(configs, founders, teammates)
-    return configs if founders == len(robots) else _with_additions(scenario, configs, founders)
+    if founders != len(members):
+        configs = _with_additions(scenario, configs, founders)
+    return tuple([config for config in configs if is_whole or not config.is_computer])
+
+
+def _equipment(
+    scenario: Scenario, systems: Sequence[System], robot: PlacedRobot, robots: Sequence[PlacedRobot]
+) -> tuple[Equipment, ...]:
+    """A computer runs only the systems that may have a state machine in the log."""
+    running = [each for each in systems if not robot.is_computer or isinstance(each, UserSystem) or each.name in IN_LOG]
+    return tuple(filter(None, [system.equipment(scenario, robot, robots) for system in running]))
 
 
 def _with_passages(configs: Sequence[AgentConfig], founders: int, model: TeammateModel) -> tuple[AgentConfig, ...]:
@@ -166,6 +193,8 @@ def battery_of(scenario: Scenario) -> BatteryModel | None:
 def peer_of(robot: PlacedRobot, anywhere: bool = True) -> Peer:
     """Return a robot's entry in the roster; with its start position unless robots start `anywhere`."""
     vehicle = robot.model
+    if robot.is_computer:
+        return Peer(robot.name, radius=0.0, reach=0.0, speed=robot.speed)
     return Peer(
         name=robot.name,
         radius=vehicle.radius,
@@ -232,4 +261,5 @@ def task_of(mission: Mission, robot: PlacedRobot, robots: Sequence[PlacedRobot])
         shapes=tuple(Shape(shape.at_s, slots_of(shape.slots_m)) for shape in mission.shapes),
         relays=tuple([place for name, place in index.items() if is_listed(name, mission.relays)]),
         informed=sum(is_listed(name, mission.informed) for name in index),
+        computers=tuple([place for place, other in enumerate(robots) if other.is_computer]),
     )

@@ -28,7 +28,8 @@ BY_KEY = {
     "radio": "",
     "origin": "latitude_deg longitude_deg altitude_m",
     "people": "walking_speed_m_s contact_speed_m_s",
-    "agreement": "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks",
+    "agreement": "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks "
+    "computers",
     "claims": "lease_s renew_s delay_s clock_drift",
     "squads": "size barrier_s wait_s",
 }

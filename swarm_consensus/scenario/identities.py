@@ -21,7 +21,7 @@ from swarm_consensus.robot.devices import EXECUTOR, Voice, dock_device, plain, v
 from swarm_consensus.robot.identity import Freshness, Person, Secrets, Trust
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import CLOCK_DRIFT, MESH_DELAY_S, Scenario
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 
 ASK_S = 0.25  # between two reads of the log while a request awaits its ruling
 TRIPS = 4  # one-way mesh latencies per read of the log
@@ -52,7 +52,7 @@ def group_secret(swarm: bytes) -> bytes:
 def secrets_of(scenario: Scenario) -> list[bytes]:
     """Return all key material, which must never appear in a recording or a log."""
     swarm = swarm_of(scenario)
-    found = [_seed(swarm, "robot", name) for name in robot_names(scenario)]
+    found = [_seed(swarm, "robot", name) for name in roster_names(scenario)]
     found += [_seed(swarm, "operator", each.name) for each in scenario.operators]
     found.append(_seed(swarm, "fleet", FLEET))
     return [*found, *(_seed(swarm, "device", name) for name in devices_of(scenario)), group_secret(swarm)]
@@ -78,7 +78,7 @@ def trust_of(scenario: Scenario) -> Trust | None:
     if scenario.security is None:
         return None
     swarm = swarm_of(scenario)
-    roster = tuple(Identity(key) for key in key_ring(swarm, robot_names(scenario)))
+    roster = tuple(Identity(key) for key in key_ring(swarm, roster_names(scenario)))
     return Trust(
         swarm=swarm,
         seal=scenario.security.seal,

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 
 from swarm_consensus.scenario import Fault, Scenario
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.world import stop_of
 
 
 def losses(scenario: Scenario) -> Iterator[str]:
     """Yield one warning per consequence. Robots that restart do not count."""
-    names, leader, stops = robot_names(scenario), scenario.mission.leader, _final_stops(scenario)
+    names, leader, stops = roster_names(scenario), scenario.mission.leader, _final_stops(scenario)
     if leader is not None and leader in stops:
         yield f"{leader}, the only robot that knows the goal, fails permanently at {stop_of(stops[leader]):g} s"
     deaths, members = deaths_of(scenario), set(range(len(names)))
@@ -29,7 +29,7 @@ def losses(scenario: Scenario) -> Iterator[str]:
 
 def deaths_of(scenario: Scenario) -> dict[int, float]:
     """Return when each robot stops for good, s, by robot index. With `anywhere`, a clean shutdown is no loss."""
-    names, is_fixed = robot_names(scenario), scenario.control.starts == "file"
+    names, is_fixed = roster_names(scenario), scenario.control.starts == "file"
     stops = _final_stops(scenario).values()
     return {names.index(fault.robot): stop_of(fault) for fault in stops if is_fixed or fault.shutdown_s is None}
 

@@ -13,12 +13,13 @@ from numpy.typing import NDArray
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import cut_nodes, is_connected
 from swarm_consensus.network.walls import unmapped_range, wall_ranges
+from swarm_consensus.robot.presets import presets
 from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Robot, Scenario, Sensors
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.roster import is_located, names_of
+from swarm_consensus.scenario.roster import computer_names, is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_temporary, top_of
@@ -49,6 +50,7 @@ class PlacedRobot:
     joins: float = 0.0  # s, when it is switched on
     added: bool = False  # it is no founder, and is off the site until it joins
     located: bool = True  # False: the file gives no start, and `position` has only the altitude
+    is_computer: bool = False  # one of ``agreement.computers``; its vehicle and its position are placeholders
 
     @property
     def rests(self) -> Array:
@@ -105,6 +107,22 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
             )
         ]
     )
+
+
+def with_computers(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[PlacedRobot, ...]:
+    """Return the placed robots with the world's computers among them, in the order of `roster_names`."""
+    speed = min([robot.speed for robot in robots], default=0.0)  # keeps the fleet's lowest and highest speed limit
+    computers = [
+        PlacedRobot(name, "rover", presets()["rover"], np.zeros(3), 0.0, speed, Sensors(), is_computer=True)
+        for name in computer_names(scenario)
+    ]
+    founders = [robot for robot in robots if not robot.added and not robot.is_computer]
+    return (*founders, *computers, *[robot for robot in robots if robot.added])
+
+
+def placed_roster(scenario: Scenario) -> tuple[PlacedRobot, ...]:
+    """Return the robots and computers of a world as each real node places them, by robot index."""
+    return with_computers(scenario, place(scenario, np.random.default_rng(0)))
 
 
 def stand(scenario: Scenario, entry: Robot) -> PlacedRobot:
@@ -178,7 +196,8 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
     position = np.array([robot.position for robot in robots]).reshape(-1, 3)
     reference = np.array([robot.reference for robot in robots]).reshape(-1, 3)
     spare = link_lengths(scenario, robots) - np.maximum(distances(position), distances(reference))
-    links = spare >= 0.0
+    has_body = np.array([not robot.is_computer for robot in robots], dtype=bool)
+    links = (spare >= 0.0) & has_body & has_body[:, None]
     np.fill_diagonal(links, False)
     if scenario.radio.walls == "block":
         from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
@@ -266,6 +285,7 @@ def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
                 added=robot.added,
             )
             for robot in robots
+            if not robot.is_computer
         ],
     )
 

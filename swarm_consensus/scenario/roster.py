@@ -20,8 +20,20 @@ def is_located(entry: Robot) -> bool:
 
 
 def robot_names(scenario: Scenario) -> list[str]:
-    """Return the names of all robots, in the order of the roster."""
+    """Return the names of all robots, in the order of the file."""
     return [name for entry in scenario.robots for name in names_of(entry)]
+
+
+def computer_names(scenario: Scenario) -> list[str]:
+    """Return the names of the voters that have no body."""
+    return [] if scenario.agreement is None else list(scenario.agreement.computers)
+
+
+def roster_names(scenario: Scenario) -> list[str]:
+    """Return the names of all that send frames, by robot index: the founders, the computers, then the added robots."""
+    names, computers = robot_names(scenario), computer_names(scenario)
+    founders = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added) if computers else 0
+    return [*names[:founders], *computers, *names[founders:]]
 
 
 def group_of(name: str) -> str:

@@ -39,6 +39,7 @@ class Device:
     """Base class of devices; override what you need. Each tick calls `sense`, `speak`, `answer`, then `listen`."""
 
     alters = False  # it modifies robots' frames, so it runs before devices that add packets
+    serves_computers = False  # in `speak` and `listen`, the lists go on with those of ``agreement.computers``
     antennas: Array = np.zeros((0, 3))  # (k, 3) m, positions of its radios on the robots' channel
     power: Array | None = None  # (n,) W, that it supplies to each robot's battery in this tick
 

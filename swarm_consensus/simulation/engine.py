@@ -28,6 +28,7 @@ from swarm_consensus.robot.admission.notices import WordKind
 from swarm_consensus.robot.messages import STOP, LifeState, Odometry, TickInput, TickOutput
 from swarm_consensus.scenario import NoticeSpec, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.simulation.computers import SimulatedComputers
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.simulation.physics.world import Airfield, Truth, World
 from swarm_consensus.simulation.radio import channel_model
@@ -139,9 +140,10 @@ class Engine:
         self._channel = Channel(channel_model(scenario, robots, len(self._surroundings.antennas)), radio_rng)
         self.outages = self._channel.outages  # of the radio; a caller may add to them
         self.devices, self.batteries = self._surroundings.devices, self._surroundings.batteries
-        self._others = len(self._surroundings.antennas)  # devices that share the robots' radio channel
+        self.computers = SimulatedComputers(scenario, robots)
+        self._antennas = np.concatenate((self.computers.antennas, self._surroundings.antennas))  # on the same channel
         self._read: tuple[tuple[float, ...], ...] = ()
-        self._asked: list[list[bytes]] = []  # packets received by each device antenna
+        self._asked: list[list[bytes]] = []  # packets received by each computer, then by each device antenna
         self._script = script_of(scenario, robots)
         self._switched: list[PowerEvent] = []  # since the last `begin`
         self._carried: frozenset[int] = frozenset()  # since the last record
@@ -323,8 +325,10 @@ class Engine:
         readings = self._read = self._surroundings.sense(self._truth.position)
         received = self._channel.deliver(self.time, self._powered_radios)
         received, self._asked = received[: len(self.robots)], received[len(self.robots) :]
+        at_computers = self._asked[: len(self.computers)]
         for device in self.devices:
-            device.speak(self._now, received)
+            device.speak(self._now, received + at_computers if at_computers and device.serves_computers else received)
+        self.computers.begin(self.tick, at_computers)
         for robot in self._channel.cut:
             received[robot] = []
         charge = [None] * len(self.robots) if self.batteries is None else self.batteries.sensed()
@@ -381,13 +385,13 @@ class Engine:
         commands = np.zeros((len(velocities), 4))
         commands[:, :3], commands[:, 3] = [each.linear for each in velocities], [each.yaw_rate for each in velocities]
         positions = self._truth.position
-        if self._others:
-            positions = np.concatenate((positions, self._surroundings.antennas))
-        self._channel.send(
-            self.time, [*frames, *self._surroundings.answer(self._asked)], positions, self._powered_radios
-        )
+        if len(self._antennas):
+            positions = np.concatenate((positions, self._antennas))
+        wired = self.computers.finish()
+        replies = self._surroundings.answer(self._asked[len(wired) :])
+        self._channel.send(self.time, [*frames, *wired, *replies], positions, self._powered_radios)
         for device in self.devices:
-            device.listen(self._now, frames)
+            device.listen(self._now, frames + wired if wired and device.serves_computers else frames)
         flown = commands if self._drones is None else self._drones.steer(self.tick, responses, commands)
         self._permit_touchdowns(responses)
         self._record(responses, frames, commands)
@@ -413,8 +417,8 @@ class Engine:
 
     @property
     def _powered_radios(self) -> NDArray[np.bool_]:
-        """Mask of the powered radios: the robots, then the device antennas."""
-        return np.append(self.alive, np.ones(self._others, dtype=bool)) if self._others else self.alive
+        """Mask of the powered radios: the robots, then the antennas. A computer that is off ignores its packets."""
+        return np.append(self.alive, np.ones(len(self._antennas), dtype=bool)) if len(self._antennas) else self.alive
 
     def _record(self, responses: Sequence[TickOutput | None], frames: Sequence[bytes | None], commands: Array) -> None:
         if not self.observers:
@@ -439,6 +443,7 @@ class Engine:
             off_site=self.off_site,
             carried=self._carried,
             airtime=self.airtime,
+            computers=self.computers.statuses,
             **record_fields(self.devices),
         )
         for observer in self.observers:

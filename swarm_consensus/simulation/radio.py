@@ -12,16 +12,17 @@ from swarm_consensus.network.channel import ChannelModel, Outage
 from swarm_consensus.scenario import Fault, Partition, Scenario
 from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
-from swarm_consensus.scenario.roster import group_of
+from swarm_consensus.scenario.roster import computer_names, group_of
 from swarm_consensus.scenario.world import stop_of
 
 
 def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: int = 0) -> ChannelModel:
-    """Return the channel model of a scenario. Its nodes are the robots, followed by the antennas of devices."""
+    """Return the channel model of a scenario. Its nodes are the robots, the computers, then the devices' antennas."""
     radio = scenario.radio
     walls = tuple((prism.polygon, prism.height) for prism in blocking(scenario))
-    outages = [_outage(partition, robots, antennas) for partition in radio.partitions]
-    outages += [_one_way(fault, robots, antennas) for fault in scenario.faults if fault.of_radio]
+    names = [*[robot.name for robot in robots], *computer_names(scenario)]
+    outages = [_outage(partition, names, antennas) for partition in radio.partitions]
+    outages += [_one_way(fault, names, antennas) for fault in scenario.faults if fault.of_radio]
     return ChannelModel(
         range=radio.range_m,
         walls=walls,
@@ -44,19 +45,19 @@ def wifi_of(scenario: Scenario) -> Wifi | None:
     return None if radio.rate_mbit_s is None else Wifi.at(radio.rate_mbit_s, radio.header_bytes)
 
 
-def _outage(partition: Partition, robots: Sequence[PlacedRobot], antennas: int) -> Outage:
+def _outage(partition: Partition, robots: Sequence[str], antennas: int) -> Outage:
     """Number the groups of a partition. Devices and unlisted robots form group -1."""
     group = np.full(len(robots) + antennas, -1)
     for number, names in enumerate(partition.groups):
         for index, robot in enumerate(robots):
-            if robot.name in names or group_of(robot.name) in names:
+            if robot in names or group_of(robot) in names:
                 group[index] = number
     return Outage(start=partition.from_s, end=partition.until_s, group=group)
 
 
-def _one_way(fault: Fault, robots: Sequence[PlacedRobot], antennas: int) -> Outage:
+def _one_way(fault: Fault, robots: Sequence[str], antennas: int) -> Outage:
     """Drop all frames from a mute robot, or to a deaf one. Evaluators see it as a partition of its own."""
-    alone = np.array([robot.name == fault.robot for robot in robots] + [False] * antennas)
+    alone = np.array([robot == fault.robot for robot in robots] + [False] * antennas)
     loss = np.outer(alone, np.ones(len(alone)))
     return Outage(
         stop_of(fault), fault.until_s or math.inf, alone.astype(int), loss.T if fault.mute_s is None else loss

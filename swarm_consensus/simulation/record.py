@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, TypeVar
 
 from msgspec import Struct
-from numpy import bool_, intp
+from numpy import append, bool_, intp
 from numpy.typing import NDArray
 
 from swarm_consensus.robot.messages import Odometry, Status
@@ -45,6 +45,12 @@ class TickRecord(Struct, frozen=True):
     off_site: frozenset[int] = frozenset()  # robots whose `truth` is that of the depot
     carried: frozenset[int] = frozenset()  # robots that were carried since the last tick
     airtime: Array | None = None  # (n,) share of this period that frames need at each robot; None if airtime is free
+    computers: tuple[Status | None, ...] = ()  # status of each of ``agreement.computers``; None while it is off
+
+    @property
+    def roster_alive(self) -> NDArray[bool_]:
+        """Whether each robot is on, followed by each computer."""
+        return append(self.alive, [each is not None for each in self.computers]) if self.computers else self.alive
 
     def observed(self, kind: type[_Observation]) -> list[_Observation]:
         """Return the devices' observations of one class."""

@@ -39,7 +39,8 @@ def script_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, li
     index, rate = {robot.name: row for row, robot in enumerate(robots)}, scenario.control.rate_hz
     timed = [each for row, robot in enumerate(robots) if round(robot.joins * rate) for each in _joining(row, robot)]
     for fault in sorted(scenario.power_faults, key=stop_of):  # so a restart precedes the next stop in the same tick
-        timed += _fault(fault, index[fault.robot], robots[index[fault.robot]])
+        if fault.robot in index:  # robots and computers have separate scripts
+            timed += _fault(fault, index[fault.robot], robots[index[fault.robot]])
     script: dict[int, list[ScriptedAction]] = defaultdict(list)
     for time, action in timed:
         script[round(time * rate)].append(action)

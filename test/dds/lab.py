@@ -52,6 +52,10 @@ class Lab:
         for machine in machines:
             self._ip("-n", self._name("switch"), "link", "set", "dev", machine, "master", side)
 
+    def unplug(self, machine: str) -> None:
+        """Put a machine out of everybody's range, until `plug`. Its interface stays up."""
+        self._ip("-n", self._name("switch"), "link", "set", "dev", machine, "nomaster")
+
     def address(self, machine: str, address: str | None) -> None:
         """Replace a machine's address, such as ``10.77.0.9/24``, or remove it. This also removes its routes."""
         self._ip("-n", self._name(machine), "-4", "address", "flush", "dev", "air")

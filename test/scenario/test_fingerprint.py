@@ -30,7 +30,8 @@ COUNTED: dict[type, str] = {
     schema.Origin: "latitude_deg longitude_deg altitude_m",
     schema.People: "walking_speed_m_s contact_speed_m_s",
     schema.Obstacle: "polygon_m height_m fly_over keep_out",
-    schema.Agreement: "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks",
+    schema.Agreement: "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks "
+    "computers",
     schema.Job: "name every_s schedule when missed expires_s",
     schema.When: "quantity above quiet_s",
     schema.Permits: "per count lease_s renew_s delay_s",

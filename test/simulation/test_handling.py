@@ -17,11 +17,11 @@ from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.api.simulation import Simulation
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics
 from swarm_consensus.scenario.placement import as_placed
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine, PowerEvent
 
 ANYWHERE = {"starts": "anywhere", "rate_hz": 10, "lost_after_s": 2, "absent_after_s": 2}

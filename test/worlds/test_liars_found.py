@@ -17,7 +17,6 @@ from swarm_consensus.network.gossip import FileChunk, Transfer
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
@@ -26,6 +25,7 @@ from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.refit import with_duration
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.decisions.ballots import read_decisions

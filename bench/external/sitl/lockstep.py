@@ -28,7 +28,6 @@ from swarm_consensus.robot.messages import (
     VehicleState,
 )
 from swarm_consensus.ros.drivers.mavlink_node import load_task
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario.configuration import agent_configs
@@ -36,6 +35,7 @@ from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.syntax.text import write
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import Contact, Truth

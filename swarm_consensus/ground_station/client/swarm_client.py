@@ -22,7 +22,7 @@ from swarm_consensus.network.frame import Frame
 from swarm_consensus.network.kinds import TOLD
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.operators.public import (
     CLOSE,
     FREE,
@@ -123,7 +123,7 @@ class SwarmClient:
     def grow(self, scenario: Scenario, side: OperatorStation) -> None:
         """Adopt a roster that extends the present one, with the keys of its robots."""
         with self._lock:
-            self.names, self.validator = tuple(robot_names(scenario)), TaskValidator(scenario)
+            self.names, self.validator = tuple(roster_names(scenario)), TaskValidator(scenario)
             self._questions.ears = side.ears
             self._zones = scenario.zones
             self.places = scenario.places

@@ -40,6 +40,7 @@ class SwarmPicture:
         self._rate, self.mission = scenario.control.rate_hz, scenario.mission
         self.control = scenario.control
         self._scenario = scenario
+        self.computers = {index for index, each in enumerate(robots) if each.is_computer}  # they have no position
         self._tick, self._tick_at = 0, 0.0  # of the frame that arrived last, and its arrival, s
         self._territories: dict[int, Territory] = {}  # the newest of each robot; a report has only a few
         self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
@@ -167,7 +168,7 @@ class SwarmPicture:
     def place(self, robot: int) -> tuple[float, float, float] | None:
         """Return a robot's last setpoint, m, with its measured altitude: a take-off reserves the space above it."""
         frame, status = self.frames.get(robot), self.status.get(robot)
-        if frame is None:
+        if frame is None or robot in self.computers:
             return None
         is_current = self._status_at.get(robot, -math.inf) >= self._received[robot] - self._limits[robot]
         x, y, z = frame.position

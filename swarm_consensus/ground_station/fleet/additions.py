@@ -16,7 +16,7 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import peer_of
-from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.placement import placed_roster
 
 
 def added_names(scenario: Scenario) -> list[str]:
@@ -26,7 +26,7 @@ def added_names(scenario: Scenario) -> list[str]:
 
 def additions_of(scenario: Scenario, keys: Sequence[Identity] | None) -> list[Addition]:
     """Return the additions of a world, given the public keys of all its robots; None: without authentication."""
-    robots, added = place(scenario, np.random.default_rng(0)), added_names(scenario)
+    robots, added = placed_roster(scenario), added_names(scenario)
     names, found = [robot.name for robot in robots], []
     for index in map(names.index, added):
         key, expires = (b"", 0) if keys is None else (keys[index].key.raw, keys[index].expires)

@@ -17,7 +17,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.find import DERIVED_SINCE
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import use_copies
 
@@ -48,11 +48,11 @@ def add(fleet: Path, name: str, vehicle: str, known: Path | None = None) -> Made
     record, scenario = open_fleet(fleet)
     if name in record.retired:
         raise InputError([f"{name} is retired, and its name cannot be used again; choose another"])
-    if name in robot_names(scenario):
+    if name in roster_names(scenario):
         raise InputError([f"{name} is in the fleet already; choose another name"])
     if known is not None and not (known / (name + PUBLIC)).exists():
         raise InputError([f"--keys {known}: has no {name}{PUBLIC}; 'swarm keys new {name}' on the robot creates it"])
-    for robot in robot_names(scenario):  # a robot without a folder would get a new key, which the others refuse
+    for robot in roster_names(scenario):  # a robot without a folder would get a new key, which the others refuse
         if robot not in record.retired and not (fleet / robot / KEYS / (robot + PUBLIC)).exists():
             raise InputError([f"{fleet}: has no {robot}/{KEYS}/{robot}{PUBLIC}; restore the folders of all robots"])
     vehicle, defined = _vehicle(vehicle, name, scenario, record.world)

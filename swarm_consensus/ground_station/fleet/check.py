@@ -7,8 +7,6 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
-import numpy as np
-
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.additions import load_additions
 from swarm_consensus.ground_station.fleet.folders import operators_of
@@ -23,7 +21,7 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
-from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import Purpose
@@ -60,7 +58,7 @@ def retired_in(fleet: Path) -> tuple[str, ...]:
 def _members(text: str, earlier: bool) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
     """Return a world file with its robots, operators and devices, or raise `InputError`."""
     scenario = parse(text, WORLD, earlier=earlier, purpose=Purpose.MOVE)
-    robots = [robot.name for robot in place(scenario, np.random.default_rng(0))]
+    robots = [robot.name for robot in placed_roster(scenario)]
     return scenario, robots, operators_of(scenario), devices_of(scenario)
 
 

@@ -23,7 +23,7 @@ from swarm_consensus.robot.admission.notices import (
 )
 from swarm_consensus.robot.identity import Sealing, Trust
 from swarm_consensus.scenario.identities import swarm_of
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.operators.public import listener
 
 AGAIN_S = 0.25  # between two transmissions
@@ -78,7 +78,7 @@ class Courier:
         self, fleet: Path, name: str, kinds: Sequence[WordKind], force: bool = False, sim_time: bool = False
     ) -> None:
         record, scenario = open_fleet(fleet)
-        self._names, keys, self._swarm = robot_names(scenario), fleet / GROUND / KEYS, swarm_of(scenario)
+        self._names, keys, self._swarm = roster_names(scenario), fleet / GROUND / KEYS, swarm_of(scenario)
         if name not in self._names:
             raise InputError([f"{fleet}: no robot is named '{name}'{nearest(name, self._names)}"])
         if "parked" in kinds and not scenario.parking_m:

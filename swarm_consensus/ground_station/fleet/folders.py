@@ -36,7 +36,7 @@ from swarm_consensus.ground_station.fleet.record import (
     read_record,
     write_record,
 )
-from swarm_consensus.ground_station.fleet.starter import GATEWAY, Starting, files, gateway_script
+from swarm_consensus.ground_station.fleet.starter import GATEWAY, Starting, files, gateway_script, is_unicast, startings
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import ADDED, PRIVATE, PUBLIC
 from swarm_consensus.robot.admission.notices import FLEET, pack_notice
@@ -52,7 +52,7 @@ from swarm_consensus.scenario.reading.find import find_world, folder_of, is_depl
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump, examine, parse
 from swarm_consensus.scenario.reading.stored import Purpose
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import computer_names, robot_names, roster_names
 from swarm_consensus.scenario.syntax.text import read, write
 from swarm_consensus.systems.operators.public import ACTIONS, ROLES, includes
 from swarm_consensus.utilities.plugins import MANIFEST, look_in
@@ -60,6 +60,10 @@ from swarm_consensus.utilities.whole_file import write_durably
 
 __all__ = ["GROUND", "KEYS", "WORLD", "Made", "make", "operators_of", "write_fleet"]
 _LINE = re.compile(r" \(line \d+\)$")
+_ONE_RECEIVER = (
+    "peers lists addresses, so only one program on each computer gets the frames: run the gateway and the console on "
+    "another one than those of agreement.computers, or use multicast or broadcast"
+)
 _REDERIVED = (
     "vehicles.{} may get other margins than the deployed robots have: stop all robots, copy their folders, and only "
     "then start them; 'like: {}' keeps the earlier margins"
@@ -138,6 +142,7 @@ class Made:
     warnings: tuple[str, ...] = ()  # about the world file; each starts with the file name
     anywhere: bool = False  # the robots have no start positions
     modules: OwnModules = field(default_factory=OwnModules)
+    computers: tuple[str, ...] = ()  # without those that are retired
 
 
 def operators_of(scenario: Scenario) -> tuple[str, ...]:
@@ -182,6 +187,8 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     _writable(out)
     before, notes = read_record(out), [*deployment_warnings(scenario), *takeoff_warnings(scenario, deployed=True)]
     notes += emulation_warnings(scenario)
+    if computer_names(scenario) and is_unicast(how):
+        notes.append(_ONE_RECEIVER)
     if is_deployed_earlier(out / GROUND / WORLD):
         kept = {name: CAUTIOUS[each.kind] for name, each in scenario.vehicles.items() if each.like is None}
         notes += [_REDERIVED.format(name, preset) for name, preset in kept.items()]
@@ -213,10 +220,11 @@ def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
         names.append(name)
         if name not in before.retired:
             notes.append(f"lacks {name}, which was added and is kept; 'swarm fleet retire {name}' removes it")
-    included = extended(given, text, f"{source} with the fleet's added robots").included_map
+    scenario = extended(given, text, f"{source} with the fleet's added robots")
+    included, computers = scenario.included_map, (old.get("agreement") or {}).get("computers", [])
     if included is not None and included.digest != old.get("included_map", {}).get("digest"):
         notes.append(f"the map {included.file} has changed: stop all robots, copy their folders, and then start them")
-    if names != was:
+    if names != was or computer_names(scenario) != computers:
         notes.append("the roster has changed: stop all robots, copy their folders, and only then start them")
     return text
 
@@ -231,10 +239,12 @@ def write_fleet(
     if copies is None:
         copies = read_files({path: out / GROUND / path for path in read_manifest(out / GROUND)})
     scenario = record.scenario()
-    names, people, devices = robot_names(scenario), operators_of(scenario), tuple(devices_of(scenario))
+    names, people, devices = roster_names(scenario), operators_of(scenario), tuple(devices_of(scenario))
     anywhere = scenario.control.starts == "anywhere"
     scripts = {
-        name: files(name, record.starting, names.index(name) + 1) for name in names if name not in record.retired
+        name: files(name, *how)
+        for name, how in startings(scenario, record.starting).items()
+        if name not in record.retired
     }
     own = dict.fromkeys(people, GROUND) | {name: name for name in (*names, *devices)}  # key owner -> folder
     if FLEET in own and anywhere:
@@ -272,6 +282,7 @@ def write_fleet(
         elsewhere=tuple(name for name in absent if name not in record.retired),
         strays=tuple(sorted(folders - {*names, *devices, GROUND})),
         anywhere=anywhere,
+        computers=tuple(name for name in computer_names(scenario) if name in scripts),
     )
 
 

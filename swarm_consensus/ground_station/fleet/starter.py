@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import re
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.network.link_settings import launch_values, read_link
+from swarm_consensus.network.link_settings import BROADCAST, DESCRIPTIONS, MULTICAST, launch_values, read_link
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.roster import computer_names, robot_names
 
 HOME = "mission"  # name of the folder in the user's home directory on the robot
 SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # the workspace that docs/ros.md builds
 START, UNIT, GATEWAY = "start", "swarm.service", "gateway"
 OURS = ("robot", "scenario", "keys", "rejoin")  # launch arguments that the script sets itself
+_RECORDER = ("record", "record_folder", "record_mb")
+_WITHOUT_VEHICLE = ("params_file", "use_sim_time", "seal", "swarm", "on_board", "tx", "rx", *_RECORDER, *DESCRIPTIONS)
+_OF_A_STATION = ("seal", "swarm", "link", "peers")
 _ROBOT = re.compile(r" robot:=(\w+) ")
 _ARGUMENT = re.compile(r"([a-z_][a-z_0-9]*):=(.*)")
 
@@ -86,6 +91,16 @@ def arguments_of(robot: str, number: int, how: Starting) -> list[str]:
     return [each.replace("{robot}", robot).replace("{number}", str(number)) for each in how.arguments]
 
 
+def startings(scenario: Scenario, how: Starting) -> dict[str, tuple[Starting, int]]:
+    """Return the settings and the number for `arguments_of` of each robot and computer.
+
+    A computer gets no launch argument that concerns a vehicle, and has the number 0.
+    """
+    robots = {name: (how, number) for number, name in enumerate(robot_names(scenario), 1)}
+    kept = tuple(each for each in how.arguments if each.partition(":=")[0] in _WITHOUT_VEHICLE)
+    return robots | dict.fromkeys(computer_names(scenario), (replace(how, arguments=kept), 0))
+
+
 def files(robot: str, how: Starting, number: int = 1) -> dict[str, str]:
     """Return a robot's start script and systemd unit, by file name. `number` is as for `arguments_of`.
 
@@ -108,10 +123,15 @@ def files(robot: str, how: Starting, number: int = 1) -> dict[str, str]:
     }
 
 
+def is_unicast(how: Starting) -> bool:
+    """Return whether frames go to single addresses, at each of which only one socket gets them."""
+    return not {MULTICAST, BROADCAST}.intersection(read_link(launch_values(how.arguments)).destinations)
+
+
 def gateway_script(operator: str, how: Starting) -> str:
-    """Return the script that starts a gateway from the ground station's folder."""
+    """Return the script that starts a gateway from the ground station's folder, or from a copy with another name."""
     given = [each.partition(":=") for each in how.arguments]
-    options = "".join(f"--{name} {shlex.quote(value)} " for name, _, value in given if name in ("seal", "swarm"))
+    options = "".join(f"--{name} {shlex.quote(value)} " for name, _, value in given if name in _OF_A_STATION)
     return _GATEWAY.format(operator=shlex.quote(operator), options=options, **_environment(how))
 
 

@@ -13,8 +13,7 @@ from pathlib import Path
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.check import check
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WORLD, read_record
-from swarm_consensus.ground_station.fleet.starter import arguments_of
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.ground_station.fleet.starter import arguments_of, startings
 from swarm_consensus.utilities.plugins import use_copies
 from swarm_consensus.vehicles.bases import NEEDS_DEADMAN, SIMULATED
 
@@ -41,8 +40,8 @@ def launches(fleet: Path, chosen: Sequence[str] = ()) -> list[RobotLaunch]:
     if record is None:
         raise InputError([f"fleet:={fleet}: has no {GROUND}/{RECORD}; run 'swarm fleet make WORLD --out {fleet}'"])
     use_copies(fleet / GROUND)
-    names = robot_names(record.scenario(str(fleet / GROUND / WORLD)))
-    active = [name for name in names if name not in record.retired]
+    settings = startings(record.scenario(str(fleet / GROUND / WORLD)), record.starting)
+    active = [name for name in settings if name not in record.retired]
     if unknown := [name for name in chosen if name not in active]:
         raise InputError(f"robots has '{name}', must be one of {fleet}{nearest(name, active)}" for name in unknown)
     started = [name for name in active if name in chosen or not chosen]
@@ -54,7 +53,8 @@ def launches(fleet: Path, chosen: Sequence[str] = ()) -> list[RobotLaunch]:
     for name in started:
         folder = (fleet / name).resolve()
         local, variables = _local_settings(folder, domain)
-        given = (each.partition(":=") for each in (*arguments_of(name, names.index(name) + 1, record.starting), *local))
+        how, number = settings[name]
+        given = (each.partition(":=") for each in (*arguments_of(name, number, how), *local))
         arguments = {"robot": name, "scenario": str(folder / WORLD), "keys": str(folder / KEYS), "rejoin": "false"}
         arguments |= {key: value for key, _, value in given}
         result.append(RobotLaunch(arguments, variables))

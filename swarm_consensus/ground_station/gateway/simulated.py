@@ -52,12 +52,15 @@ class SimulatedSwarm:
     def step(self) -> None:
         """Advance one control period."""
         engine, agents, inputs = self.engine, self.loop.agents, self.loop.begin()
-        reached = {i: each for i, each in enumerate(inputs) if each is not None and i not in engine.radio_cut}
+        wired = engine.computers
+        members = enumerate((*inputs, *wired.inputs))
+        reached = {i: each for i, each in members if each is not None and i not in engine.radio_cut}
         for client in self.clients:
-            for page in transmit(client.poll(), agents, reached, engine.time, self.lost):
+            for page in transmit(client.poll(), (*agents, *wired.agents), reached, engine.time, self.lost):
                 client.take_packet(page)
         outputs = [agent.tick(each) if each else None for agent, each in zip(agents, inputs, strict=True)]
         self.loop.finish(outputs)
+        outputs += wired.outputs
         for client in self.clients:
             for robot in [each for each in reached if not self.lost(each)]:
                 if (output := outputs[robot]) is not None and output.frame:

@@ -11,7 +11,7 @@ from swarm_consensus.robot.messages import TickInput
 
 def transmit(
     packets: Iterable[StationPacket],
-    agents: Sequence[Agent],
+    agents: Sequence[Agent | None],
     reached: Mapping[int, TickInput],
     now: float,
     lost: Callable[[int], bool] = lambda _: False,
@@ -24,5 +24,5 @@ def transmit(
         for robot in [each for each in reached if asked in (None, each) and not lost(each)]:
             if asked is None:
                 reached[robot].frames += (packet,)
-            elif (page := agents[robot].answer(packet, now)) and not lost(robot):
+            elif (agent := agents[robot]) and (page := agent.answer(packet, now)) and not lost(robot):
                 yield page

@@ -23,7 +23,6 @@ from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMet
 from swarm_consensus.ground_station.preflight.readiness import Readiness
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput, TickOutput
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
@@ -31,8 +30,9 @@ from swarm_consensus.scenario import LARGEST, Expect, Scenario, Security
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, verifier_of
 from swarm_consensus.scenario.placement import as_placed
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.simulation.device import Device, Now
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.systems.operators.public import Operator, OperatorStation, desk
@@ -61,7 +61,7 @@ def playable(scenario: Scenario) -> Playable:
     if they were; orders are always signed. Only expectations that no order can break are kept.
     """
     endless = structs.replace(scenario, duration_s=LARGEST, expect=Expect(contacts=0, inside_fence=True))
-    taken = {*robot_names(scenario), *(each.name for each in scenario.operators)}
+    taken = {*roster_names(scenario), *(each.name for each in scenario.operators)}
     name = next(each for each in chain([PLAYER], (f"{PLAYER}_{number}" for number in count(2))) if each not in taken)
     commanded = structs.replace(
         endless,

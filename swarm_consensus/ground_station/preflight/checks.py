@@ -44,7 +44,7 @@ class Problem:
 
 def problems(measured: Readiness, config: AgentConfig) -> list[Problem]:
     """Return all problems that one robot's own measurements show."""
-    return [problem for check in CHECKS.values() for problem in check(measured, config)]
+    return [problem for name in checks_of(config) for problem in CHECKS[name](measured, config)]
 
 
 def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
@@ -53,7 +53,8 @@ def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
     This covers only what no other on-board check does. A robot without keys, neighbour data or a position does not move
     anyway, and one with a low battery goes to its dock.
     """
-    found = (problem for name in BLOCKING for problem in CHECKS[name](measured, config) if problem.red)
+    blocking = [name for name in BLOCKING if name in checks_of(config)]
+    found = (problem for name in blocking for problem in CHECKS[name](measured, config) if problem.red)
     return next((problem.text for problem in found), "")
 
 
@@ -224,9 +225,12 @@ def allowed_offset(config: AgentConfig) -> float:
 
 
 def _radio(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
-    """Check reception from the robots to which a link is maintained from the start."""
+    """Check reception from the robots to which a link is maintained from the start, and from the computers."""
     if measured.emulation:
         yield Problem("radio", emulation_notice(measured.emulation), red=False)
+    for name in [config.names[robot] for robot in config.computers if robot != config.index]:
+        if name not in measured.air:
+            yield Problem("radio", f"no frames from the computer {name}: check its node and the network", red=False)
     most = config.max_age * config.period
     for robot in sorted(config.start_links):
         name = config.roster[robot].name
@@ -275,6 +279,12 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
 }
 # Checks that must pass before the robot moves. Their errors become its status.
 BLOCKING = ("odometry", "commands", "clock", "disk", "scanner")
+_OF_A_BODY = ("odometry", "scanner", "commands", "vehicle", "battery")
+
+
+def checks_of(config: AgentConfig) -> list[str]:
+    """Return the names of the checks that apply to a robot or a computer."""
+    return [name for name in CHECKS if not (config.is_computer and name in _OF_A_BODY)]
 
 
 def settings_digest(scenario: Scenario) -> str:

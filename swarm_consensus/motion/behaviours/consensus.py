@@ -74,7 +74,8 @@ class Consensus:
 
     def grow(self, briefing: Briefing) -> None:
         # The terms between robots cancel in the sum over the swarm, so each informed robot must pull its share of it.
-        share = briefing.count / (self._informed or briefing.count)
+        robots = briefing.count - len(briefing.task.computers)
+        share = robots / (self._informed or robots)
         slowest = min(briefing.speeds, default=briefing.speed)
         self._pull = share * PULL * slowest  # m/s
         self._goal_gain = share * APPROACH  # 1/s, c

@@ -32,7 +32,7 @@ _STILL = 1e-9  # m/s, avoids division by zero while the swarm has not yet agreed
 @behaviour("formation")
 def formation(briefing: Briefing) -> Law:
     """Return the behaviour for the robot's role. The base and relays take no slot."""
-    if briefing.index in (briefing.task.base, *briefing.task.relays):
+    if briefing.index in briefing.task.idle:
         return AuctionRelay(briefing)
     return Formation(briefing) if briefing.task.centre is None else LedFormation(briefing)
 

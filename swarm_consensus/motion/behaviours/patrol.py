@@ -64,7 +64,7 @@ class Loop:
         self.legs, self.along, self.length = legs, legs.cumsum(), float(legs.sum())
         self._width = math.hypot(*np.ptp(self._points, axis=0)) if len(legs) else 0.0  # m, at least its diameter
         task = self._task = briefing.task
-        speeds = {speed for robot, speed in enumerate(briefing.speeds) if robot not in (task.base, *task.relays)}
+        speeds = {speed for robot, speed in enumerate(briefing.speeds) if robot not in task.idle}
         is_ring = len(legs) > 2 and math.isfinite(self.length) and shapely.LinearRing(self._points).is_simple
         self._is_possible = is_ring and len(speeds) <= 1 and not (briefing.walls_block and briefing.obstacles)
 

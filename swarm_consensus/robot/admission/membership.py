@@ -65,7 +65,8 @@ class UnheardRobots:
         # a member that has run and has not left lost its power or its radio wherever it was
         parked = [robot for robot in unseen if config.parking and (ledger.is_gone(robot) or not seats[robot].boot)]
         silent = [robot for robot in neighbours.lost if config.parking and seats[robot].stage is not Stage.AWAY]
-        carried = sorted({*parked, *[robot for robot in silent if not shows(config, robot)]})
+        hidden = [robot for robot in silent if not shows(config, robot) and robot not in config.computers]
+        carried = sorted({*parked, *hidden})
         is_inside = bool(carried) and self._is_parked(neighbours)
         may_leave = is_inside and all(self._has_just_left(robot, tick) for robot in carried)
         neighbours.parking_closed = bool(carried) and not may_leave
@@ -216,7 +217,9 @@ class Membership:
         if word.kind == "retire":
             ledger.retire(robot)
         elif robot == self._own or robot in self._awaited or robot not in neighbours.lost:
-            is_heard = robot == self._own or (robot not in neighbours.lost and neighbours.newest(robot) >= 0)
+            is_computer = robot in self._config.computers
+            newest = neighbours.lease.last[robot] if is_computer else neighbours.newest(robot)
+            is_heard = robot == self._own or (robot not in neighbours.lost and newest >= 0)
             return NoticeOutcome.RUNNING if is_heard else None
         elif (outcome := self._remove(robot, word, neighbours.liveness.present)) is not NoticeOutcome.DONE:
             return outcome
@@ -253,7 +256,8 @@ class Membership:
                 neighbours.note_departure(robot, stopped, None if shows(config, robot) else place)
             elif before is None or before.boot != seat.boot or before.stage < Stage.JOINING:
                 started = min(seat.boot * config.rate, tick)
-                self._awaited[robot] = (started, tick + config.lost_after)
+                if robot not in config.computers:
+                    self._awaited[robot] = (started, tick + config.lost_after)
                 neighbours.note_return(robot, started)
         self._applied = list(self.ledger.seats)
         self._applied_revision = self.ledger.revision
@@ -294,7 +298,8 @@ class Membership:
         if self._parting is None and not ledger.is_gone(own) and ledger.members != 1 << own and not self._disk_fault:
             place: Place = (round(100 * here.x), round(100 * here.y), round(100 * here.z))
             draft = Ledger(ledger.seats)
-            draft.change(own, Stage.LEFT, tick // self._config.rate, place if is_placed else None)
+            has_place = is_placed and not self._config.is_computer
+            draft.change(own, Stage.LEFT, tick // self._config.rate, place if has_place else None)
             self._parting = draft.seats[own]
             self._saved = -1
             self._store()

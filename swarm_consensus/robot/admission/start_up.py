@@ -155,7 +155,8 @@ class OpenStart(Admission):
         membership = self._membership
         if membership.is_retired and (sortie.vehicle.state is None or not sortie.life.active):
             membership.leave()
-        is_checked = membership.out or membership.is_leaving or self._check.has_compared(neighbours)
+        needs_no_check = membership.out or membership.is_leaving or self._config.is_computer
+        is_checked = needs_no_check or self._check.has_compared(neighbours)
         membership.observe(neighbours, tick, self.started and is_checked)
         self.out = membership.out
         self.hold = membership.hold
@@ -184,6 +185,6 @@ class OpenStart(Admission):
         self._membership.leave()
 
     def has_left(self, tick: int) -> bool:
-        if self._announced is None:  # it never had a position, and can go at once
+        if self._announced is None and not self._config.is_computer:  # it never had a position, and can go at once
             return self.leaves is not None
         return self._membership.has_left(tick, self._handed_over)

@@ -51,7 +51,7 @@ class StateRelay:
         peers, wanted = self._peers, []
         for robot in range(peers.places.count):
             state, age = peers.places.ticks[robot], self.schedule.age(robot)
-            if age < _SOONEST or robot == self._own:
+            if age < _SOONEST or robot == self._own or robot in peers.silent.computers:
                 continue
             if state < 0 or (state < peers.lease.last[robot] if robot in peers.lost else age >= self._patience(robot)):
                 wanted.append(int(robot))

@@ -81,6 +81,9 @@ class SystemComponent:
     def observe(self, context: TickContext) -> None:
         """Update with the state of the neighbours. Called only once the robot has passed its start check."""
 
+    def observe_fleet(self, context: TickContext) -> None:
+        """Replace `observe` on a computer, where only the tick and the neighbours are valid. Shipped systems only."""
+
     def reason_to_hold(self) -> str | None:
         """Return why the robot must stop, or None."""
         return None

@@ -141,6 +141,13 @@ class Components:
             except Exception as error:
                 self.errors.stop(error)
 
+    def observe_fleet(self, context: TickContext) -> None:
+        for part in self._all:
+            try:
+                part.observe_fleet(context)
+            except Exception as error:
+                self.errors.stop(error)
+
     def reason_to_hold(self, binding: bool) -> str | None:
         """Return the first reason to stop among the binding components, or among the others."""
         if not self._all:

@@ -119,7 +119,7 @@ class System:
         """Return the component that runs on one robot, or None. By default it runs what `part` returns."""
         from swarm_consensus.robot.plugins.guarded_component import PartAdapter  # noqa: PLC0415 - see the imports above
 
-        part = self.part(robot.config)
+        part = None if robot.config.is_computer else self.part(robot.config)
         return None if part is None else PartAdapter(self.name, Hooks(part, RobotPart), robot)
 
     def part(self, config: AgentConfig) -> RobotPart | None:

@@ -183,7 +183,8 @@ class Transceiver:
             return substitute
         # Steps of one, because messages alternate by sequence number; but the clock may have been set since the start.
         self.sequence = (tick if tick - self.sequence > self._rate else self.sequence) + 1
-        links, tail, (x, y, z) = neighbours.links, shield.tail, shield.setpoint
+        links, tail = neighbours.links, shield.tail
+        x, y, z = shield.setpoint if shield.is_placed else (0.0, 0.0, 0.0)  # receivers ignore a computer's position
         if tail is not None and not shield.announcement:  # receivers allow for rounding, except in an announced stop
             tail, (x, y, z) = in_mm(tail), in_mm(shield.setpoint)
         state = (self._own, self.sequence, tick + 1, (x, y, z), in_mm(shield.velocity), links.bitmap, decision.pushing)

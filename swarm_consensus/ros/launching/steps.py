@@ -11,14 +11,14 @@ import numpy as np
 
 from swarm_consensus.errors import InputError, SwarmError, nearest
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
+from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place, placed_roster
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
 
 
 def vehicle_kind(scenario: str, robot: str) -> str:
     """Return the kind of a robot's vehicle, which selects its parameter file."""
-    roster = {placed.name: placed.model.kind for placed in place(load(Path(scenario)), np.random.default_rng(0))}
+    roster = {placed.name: placed.model.kind for placed in placed_roster(load(Path(scenario)))}
     if robot not in roster:
         raise InputError([f"{scenario}: no robot is named '{robot}'{nearest(robot, list(roster))}"])
     return roster[robot]

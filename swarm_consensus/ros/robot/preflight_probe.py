@@ -24,7 +24,7 @@ from sensor_msgs.msg import BatteryState
 
 from swarm_consensus import __version__, compiled
 from swarm_consensus.agreement.folder_disk import FOLDER
-from swarm_consensus.ground_station.preflight.checks import CHECKS, digest, problems, reason_to_wait
+from swarm_consensus.ground_station.preflight.checks import checks_of, digest, problems, reason_to_wait
 from swarm_consensus.ground_station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.ground_station.preflight.readiness import Readiness, encode
@@ -159,7 +159,8 @@ class PreflightProbe:
         ]
         mine = [each.topic_type for each in publishers if (each.node_name, each.node_namespace) == own]
         others = [each for each in publishers if (each.node_name, each.node_namespace) != own]
-        sensed, heard = agent.sensed, agent.neighbours.heard
+        sensed, heard = agent.sensed, [*agent.neighbours.heard]
+        heard += [robot for robot in agent.config.computers if agent.neighbours.lease.last[robot] >= 0]
         fingerprint, frames = agent.config.fingerprint, self._frames
         air, emulator = self._air.measured(now, heard), self._emulator
         if emulator is not None:  # a sender out of range would look like one whose key is refused
@@ -199,8 +200,8 @@ class PreflightProbe:
         )
 
     def _publish(self, measured: Readiness) -> None:
-        found = problems(measured, self._agent.config)
-        values = {check: "; ".join(each.text for each in found if each.check == check) or "ok" for check in CHECKS}
+        found, checks = problems(measured, self._agent.config), checks_of(self._agent.config)
+        values = {check: "; ".join(each.text for each in found if each.check == check) or "ok" for check in checks}
         values[MEASURED] = encode(measured).decode()
         red = [each for each in found if each.red]
         message = DiagnosticArray()

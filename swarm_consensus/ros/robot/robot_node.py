@@ -33,6 +33,7 @@ service ``lock/*``      std_srvs/SetBool                   acquire or release a 
 
 With ``link:=udp``, datagrams replace ``rx`` and ``tx``; see `swarm_consensus.ros.link.radio_link`.
 On SIGINT or SIGTERM the node stops the vehicle, leaves the swarm and exits. A retired robot's node exits with status 0.
+A computer of ``agreement.computers`` runs the same node. It reads no sensor, and publishes no command and no marker.
 The parameters are in `swarm_consensus.ros.robot.robot_parameters.PARAMETERS`.
 """
 
@@ -270,7 +271,8 @@ class RobotNode(GuardedNode):
 
     def _map_output(self) -> MapOutput | None:
         """Publish the discovered map if any robot has a scanner. In lockstep, the simulator does."""
-        if not self._real or not any(peer.sees for peer in self._agent.config.roster):
+        config = self._agent.config
+        if not self._real or config.is_computer or not any(peer.sees for peer in config.roster):
             return None
         from swarm_consensus.ros.discovered_map import MapOutput  # noqa: PLC0415 - not all robots have a scanner
 
@@ -308,7 +310,7 @@ class RobotNode(GuardedNode):
             if self.stopwatch.is_simulated and within_tick:  # normal before a simulation starts and in a pause
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
         self._seen = self._inputs.tick
-        unheard = self._commands.check_subscribers()
+        unheard = "" if self._agent.config.is_computer else self._commands.check_subscribers()
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
@@ -424,7 +426,7 @@ class RobotNode(GuardedNode):
             self.leave()
 
     def _send(self, response: TickOutput, tick: int) -> None:
-        if self._wants(self._commands.publisher):
+        if self._wants(self._commands.publisher) and not self._agent.config.is_computer:
             self._send_command(self._gated(response.command, tick), tick)
         if self.emulator is not None and response.frame:
             self.emulator.note_sent(response.frame)
@@ -444,7 +446,8 @@ class RobotNode(GuardedNode):
         return self._agent.gated(command, now)
 
     def _send_command(self, command: VelocityCommand, tick: int) -> None:
-        self._commands.send(command, tick, self._heading - self.frames.command_heading)
+        if not self._agent.config.is_computer:
+            self._commands.send(command, tick, self._heading - self.frames.command_heading)
 
     def _report(self, status: Status, tick: int) -> None:
         self._due, status.longest_tick = next_report(tick, self._rate), self.longest_tick()
@@ -457,7 +460,7 @@ class RobotNode(GuardedNode):
             if status.faulty or unused or status.reason is Reason.DISK:
                 self.get_logger().warning(status.mode)
             else:
-                self.get_logger().info(status.mode)
+                self.get_logger().info(status.text if self._agent.config.is_computer else status.mode)
             self._mode = mode
         warnings = {text for report in status.reports for text in report.warnings()}
         warnings |= {f"{robot} is overdue: search its territory of {area}" for robot, area in status.overdue}
@@ -486,7 +489,8 @@ class RobotNode(GuardedNode):
                 self.reports.offer(STATUS, partial(status_to_report, message, is_placed, self.reports.turns))
             if subscribed:
                 self._diagnostics.publish(message)
-        self._show(status, tick)
+        if not self._agent.config.is_computer:
+            self._show(status, tick)
 
     def _own_values(self) -> Iterator[KeyValue]:
         """Yield the keys of the status that the agent does not know."""
@@ -646,7 +650,7 @@ def _serve(params: RobotParameters) -> None:
             reports=node.reports,
             emulator=node.emulator,
         )
-        if model.dims == 2 and (text := shared_memory_warning()):
+        if model.dims == 2 and not agent.config.is_computer and (text := shared_memory_warning()):
             node.get_logger().warning(text)
     serve(node, agent, params, leaves=params.pace == "clock")
 

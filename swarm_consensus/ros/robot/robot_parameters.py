@@ -31,7 +31,7 @@ from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.checks.emulation import emulated_radio
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
-from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.placement import place, placed_roster
 from swarm_consensus.scenario.reading.find import load
 
 if TYPE_CHECKING:
@@ -201,7 +201,7 @@ def with_start_checks(params: RobotParameters) -> RobotParameters:
     if params.pace != "clock" or not params.scenario.is_file():
         return params
     with suppress(SwarmError):  # load_agent reports it
-        if all(robot.name != params.robot for robot in place(read_scenario(params), np.random.default_rng(0))):
+        if all(robot.name != params.robot for robot in placed_roster(read_scenario(params))):
             return params  # a mistyped name gets no folder
     disk = FolderDisk((params.storage or params.scenario.parent / FOLDER) / params.robot)
     return replace(params, rejoin=may_rejoin(disk, params.rejoin))
@@ -225,7 +225,7 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
         If the world file is invalid or has no such robot, or the storage is unusable.
     """
     scenario = scenario or read_scenario(params)
-    robots = place(scenario, np.random.default_rng(0))
+    robots = placed_roster(scenario)
     names = [robot.name for robot in robots]
     if params.robot not in names:
         raise SwarmError(f"{params.scenario}: no robot is named '{params.robot}'{nearest(params.robot, names)}")
@@ -235,7 +235,7 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
     if params.seal != "simulated":  # the world file counts for more than the additions that the robot has stored
         config = replace(config, roster=configs[-1].roster, additions=configs[-1].additions)
     named, count = len(scan_frames(params)), len(config.vehicle.scanners)
-    if named > count:
+    if named > count and not config.is_computer:
         raise SwarmError(
             f"parameter scan_frames is '{params.scan_frames}', must name at most {count}: one frame for each scanner"
             f" that {params.scenario} gives the vehicle of {params.robot}"

@@ -9,8 +9,6 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-import numpy as np
-
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ground_station.preflight.checks import digest, settings_digest
 from swarm_consensus.ground_station.preflight.live import LocalWorld
@@ -18,7 +16,7 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.placement import PlacedRobot, place
+from swarm_consensus.scenario.placement import PlacedRobot, placed_roster
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.public import OperatorStation, Order, Seal, desk, listener
 
@@ -53,7 +51,7 @@ def read_files(options: ConsoleOptions) -> ConsoleFiles:
     """Read the world file and the keys. Raises `SwarmError` if one is missing or invalid."""
     path, where = options.scenario, (options.seal, options.keys, options.swarm)
     scenario = load(path)
-    robots = place(scenario, np.random.default_rng(0))
+    robots = placed_roster(scenario)
     names = tuple(robot.name for robot in robots)
     if options.operator:
         side = desk(scenario, options.operator, (), *where)

@@ -32,7 +32,6 @@ from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.run.api.arguments import external_inputs, refused_goals, robot_index, rows, velocities_by_robot
 from swarm_consensus.run.api.state import SwarmState, state_of
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.folder import create_folder
 from swarm_consensus.run.interrupts import deferred_interrupts
@@ -40,6 +39,7 @@ from swarm_consensus.run.journal import InputJournal, Replayable, entries
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.run_record import Run, RunRecord
+from swarm_consensus.simulation.disks import Disks
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

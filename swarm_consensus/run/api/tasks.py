@@ -80,7 +80,8 @@ class TaskRequests:
     @property
     def _board(self) -> TaskBoard:
         """The most recent replica."""
-        agent = max(self._loop.agents, key=lambda each: _part(each, LogComponent).log_node.state.log.applied)
+        agents = (*self._loop.agents, *self._loop.engine.computers.running)
+        agent = max(agents, key=lambda each: _part(each, LogComponent).log_node.state.log.applied)
         return _part(agent, TasksComponent).board
 
     def submit(self, content: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -147,6 +148,7 @@ class TaskRequests:
             return
         engine = self._loop.engine
         running = [agent for agent, is_alive in zip(self._loop.agents, engine.alive, strict=True) if is_alive]
+        running += engine.computers.running
         logs = {agent: _part(agent, LogComponent).log_node for agent in running}
         leader = max([each for each in running if logs[each].leads], key=lambda e: logs[e].state.term, default=None)
         names, room = set(), _HANDED
@@ -181,7 +183,7 @@ class TaskRequests:
     def _sign(self, stations: GroundStations, body: Order) -> SimulatedStation:
         engine, action = self._loop.engine, cast("Any", body.action)
         name = next(e.name for e in engine.scenario.operators if e.role == "administrator" and not e.expires_s)
-        return stations.send(CommandSpec(engine.time, name, action, list(self._loop.agents[0].names)), body)
+        return stations.send(CommandSpec(engine.time, name, action, [each.name for each in engine.robots]), body)
 
     def _settle(self, request: _TaskRequest, why: str) -> None:
         """End a request. A robot that has crashed may have got it into the log, which then refuses the repetition."""

@@ -18,7 +18,6 @@ from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.journal import InputJournal, Replayable
 from swarm_consensus.run.memory import TickLoop
@@ -32,6 +31,7 @@ from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import blocking
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.utilities.arrays import Array, Vector, length
 

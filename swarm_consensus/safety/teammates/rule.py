@@ -135,7 +135,7 @@ class TeammateRule:
             return
         knows_fleet = self._knows_fleet(peers.liveness, pairing)
         gone = [robot for robot in peers.silent.departed if knows_fleet and peers.liveness.needs_admission(robot)]
-        exempt = {config.index, self._model.base, *pairing.paired, *gone}
+        exempt = {config.index, self._model.base, *config.computers, *pairing.paired, *gone}
         others = [robot for robot in range(len(config.roster)) if robot not in exempt]
         gaps = {robot: self._gap_by_radio(peers, pairing, robot) if is_located else 0.0 for robot in others}
         gap = min(gaps.values(), default=math.inf) if knows_fleet else 0.0

@@ -18,7 +18,7 @@ from swarm_consensus.scenario.checks.vehicles import rounded_up
 from swarm_consensus.scenario.models import fastest, model_of
 from swarm_consensus.scenario.partly import each_sure
 from swarm_consensus.scenario.placement import link_length, separation
-from swarm_consensus.scenario.roster import members, names_of, robot_names
+from swarm_consensus.scenario.roster import members, names_of, roster_names
 
 PHYSICS_HZ = 240
 _WORLD_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
@@ -142,7 +142,7 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
 
 def reference_problems(scenario: Scenario) -> Iterator[str]:
     """Report names that are unknown or ambiguous."""
-    names = robot_names(scenario)
+    names = roster_names(scenario)
     for index, fault in enumerate(scenario.faults):
         yield from unknown_problems(f"faults[{index}].robot is", fault.robot, names, "robot")
     for index, partition in enumerate(scenario.radio.partitions):

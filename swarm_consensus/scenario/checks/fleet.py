@@ -25,7 +25,7 @@ from swarm_consensus.scenario.checks.vehicles import speed_warnings
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import Harmless, each_sure
 from swarm_consensus.scenario.placement import start_gap
-from swarm_consensus.scenario.roster import is_listed, names_of, robot_names
+from swarm_consensus.scenario.roster import is_listed, names_of, robot_names, roster_names
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import FAULT_STARTS, starts_of, stop_of
 from swarm_consensus.utilities.plugins import PluginError, guarded
@@ -187,7 +187,7 @@ def _notice_problems(scenario: Scenario) -> Iterator[str]:
     names = robot_names(scenario)
     for index, notice in enumerate(scenario.notices):
         path = f"notices[{index}]"
-        yield from unknown_problems(f"{path}.robot is", notice.robot, names, "robot")
+        yield from unknown_problems(f"{path}.robot is", notice.robot, roster_names(scenario), "robot")
         yield from label_problems(f"{path}.heard_by", notice.heard_by, names)
         yield from late_problems(f"{path}.at_s", notice.at_s, scenario.duration_s)
         yield from until_problems(path, notice, "at_s")

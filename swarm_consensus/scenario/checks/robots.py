@@ -52,16 +52,18 @@ def _form_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]
 
 
 def _name_problems(path: str, entry: Robot) -> Iterator[str]:
-    for key, name in (("name", entry.name), ("group", entry.group)):
-        if name is None:
-            continue
-        if not _NAME.fullmatch(name):
-            yield (
-                f"{path}.{key} is {name!r}, which is not a valid ROS namespace; use letters, digits and _, a "
-                "letter first"
-            )
-        elif len(name) > (most := LONGEST_NAME - (len(f"_{entry.count or 1}") if key == "group" else 0)):
-            yield f"{path}.{key} has {len(name)} characters, must have at most {most}"
+    if entry.name is not None:
+        yield from namespace_problems(f"{path}.name", entry.name)
+    if entry.group is not None:
+        yield from namespace_problems(f"{path}.group", entry.group, LONGEST_NAME - len(f"_{entry.count or 1}"))
+
+
+def namespace_problems(path: str, name: str, longest: int = LONGEST_NAME) -> Iterator[str]:
+    """Report a name that cannot be the ROS namespace of a node."""
+    if not _NAME.fullmatch(name):
+        yield f"{path} is {name!r}, which is not a valid ROS namespace; use letters, digits and _, a letter first"
+    elif len(name) > longest:
+        yield f"{path} has {len(name)} characters, must have at most {longest}"
 
 
 def _vehicle_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:

@@ -9,7 +9,7 @@ import numpy as np
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import beyond_links
 from swarm_consensus.scenario.models import models_of
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.charging import docks
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
 from swarm_consensus.systems.charging.reserve import SLACK
@@ -52,7 +52,7 @@ def permits_of(scenario: Scenario) -> DockConfig | None:
     agreement = scenario.agreement
     if agreement is None or agreement.permits is None or not scenario.docks:
         return None
-    names, given = robot_names(scenario), agreement.permits
+    names, given = roster_names(scenario), agreement.permits
     return DockConfig(
         docks=docks_of(scenario),
         queues=queues_of(given, scenario.docks),

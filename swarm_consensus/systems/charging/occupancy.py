@@ -124,6 +124,7 @@ class Occupancy:
                 or robot in neighbours.silent.absent
                 or robot in self.taken_out
                 or dock in self._cleared.get(robot, ())
+                or robot in self._config.computers
             ):
                 continue
             is_parked = self._fleet.is_gone(robot) or not seat.boot

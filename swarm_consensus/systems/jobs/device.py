@@ -34,6 +34,8 @@ class JobExecutor(Device):
     `verifier` verifies frames and `voice` signs replies. Each request and reply is lost with probability `loss`.
     """
 
+    serves_computers = True  # the leader of the log makes the attempts
+
     def __init__(self, verifier: FrameVerifier, rng: np.random.Generator, loss: float, voice: Voice = plain) -> None:
         self.executor = Executor()
         self._verifier = verifier

@@ -195,6 +195,9 @@ class OperatorsComponent(SystemComponent):
             itself = bits_of([self._robot.config.index]) if context.is_unheard else 0
             self._note_unreachable(context.neighbours.census.lost_bits | itself, context.is_unheard)
 
+    def observe_fleet(self, context: TickContext) -> None:
+        self._present = context.neighbours.liveness.present
+
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         return self._goal.adjust(situation, preferred)
 

@@ -78,6 +78,8 @@ class Feasibility:
         leader = args.robot if isinstance(args, Behave) else None
         if leader is not None and leader < len(config.roster) and self._is_retired(leader):
             yield f"{config.roster[leader].name} is retired: choose another robot"
+        if leader is not None and leader in config.computers:
+            yield f"{config.roster[leader].name} is a computer, which has no position: choose a robot"
         if isinstance(args, Behave) and args.name == "patrol" and not len(config.task.points):
             yield "there is nothing to patrol: the world file needs mission.points_m"
         if isinstance(args, ZoneArgs):
@@ -96,11 +98,11 @@ class Feasibility:
     def _motion(self, given: Order, args: OrderArgs, active: Sequence[int], fence: Fence | None) -> Iterator[str]:
         """Describe why the `active` robots cannot reach a goal, a waypoint or an altitude."""
         config = self._config
-        idle = (config.task.base, *config.task.relays)
-        movers = [config.roster[robot] for robot in reversed(active) if robot not in idle]
+        movers = [config.roster[robot] for robot in reversed(active) if robot not in config.task.idle]
         sizes = {_Size.of(peer): peer.name for peer in movers}
         if not sizes:
-            role = "the base, which does not move" if active[0] == idle[0] else "a relay, which places itself"
+            role = "the base, which does not move" if active[0] == config.task.base else "a relay, which places itself"
+            role = "a computer, which has no body" if active[0] in config.computers else role
             yield f"{config.roster[active[0]].name} is {role}: choose another robot"
         if isinstance(args, Altitude) and not any(size.flies for size in sizes):
             yield "it addresses only ground robots, which have no altitude: choose a multirotor"

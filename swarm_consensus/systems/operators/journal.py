@@ -22,7 +22,7 @@ from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.operators.audit_log import (
     checkpoint_after,
     fault,
@@ -192,7 +192,7 @@ def journal_table(folder: Path) -> Table:
 
 def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -> Table:
     """Return a table of requests and rulings, given the journal lines by robot name."""
-    rate, names = scenario.control.rate_hz, robot_names(scenario)
+    rate, names = scenario.control.rate_hz, roster_names(scenario)
     holders: dict[JournalLine, list[str]] = {}  # an entry has one ruling, and any number of events
     proposers: dict[int, str] = {}  # by entry; the roster may have changed since
     for robot, lines in journals.items():
@@ -273,7 +273,7 @@ def _truncated(chains: Mapping[Path, Chain]) -> dict[Path, str]:
     counts = {file: checkpoint_after(chain.segments[-1]).count for file, chain in chains.items()}
     longest = max(counts, key=counts.__getitem__, default=None)
     saved = {file.stem: held for file in files if (held := read_disk(file, file.stem)) is not None}
-    names = tuple(robot_names(load(_world(files[0])))) if files else ()
+    names = tuple(roster_names(load(_world(files[0])))) if files else ()
     log = SharedLog(names, 1, saved, {file.stem: lines[-1].index if lines else 0 for file, lines in by_file.items()})
     found = {}
     for file, lines in by_file.items():
@@ -307,7 +307,7 @@ def _signer(file: Path, keys: Path | None, given: str) -> tuple[PublicKey, bytes
     if not world.is_file():
         raise InputError([f"{file}: {world} is missing; it names the swarm for which the journal was signed"])
     scenario = load(world)
-    names = robot_names(scenario)
+    names = roster_names(scenario)
     if file.stem not in names:
         raise InputError([f"{file}: no robot is named '{file.stem}'{nearest(file.stem, names)}"])
     swarm = given.encode() or swarm_of(scenario)
@@ -320,7 +320,7 @@ def _files(folder: Path) -> tuple[Scenario, list[Path]]:
     if not (folder / "world.yaml").is_file():
         raise InputError([f"{folder}: no run folder, world.yaml is missing"])
     scenario = load(folder / "world.yaml")
-    files = [folder / FOLDER / f"{name}.sqlite" for name in robot_names(scenario)]
+    files = [folder / FOLDER / f"{name}.sqlite" for name in roster_names(scenario)]
     files = [file for file in files if file.is_file()]
     if not scenario.operators:
         raise InputError([f"{folder}: this run has no journal, because its world file has no section operators"])

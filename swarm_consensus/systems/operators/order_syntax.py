@@ -130,7 +130,7 @@ class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
 
 def fleet_of(config: AgentConfig, is_gone: Callable[[int], bool] = lambda _: False) -> FleetLimits:
     sizes = [float(peer.radius + peer.reach + peer.localisation[0]) for peer in config.roster]
-    running = [size for robot, size in enumerate(sizes) if not is_gone(robot)]
+    running = [size for robot, size in enumerate(sizes) if not is_gone(robot) and robot not in config.computers]
     area = sum([(2.0 * size) ** 2 for size in running], 0.0)
     return FleetLimits(len(sizes), len(running), config.task.base, max(sizes) + CLEARANCE, area)
 

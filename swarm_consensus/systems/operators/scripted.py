@@ -7,7 +7,7 @@ from types import MappingProxyType
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
-from swarm_consensus.scenario.roster import members, robot_names
+from swarm_consensus.scenario.roster import members, roster_names
 from swarm_consensus.scenario.systems import shipped_systems
 from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
@@ -58,7 +58,7 @@ def scripted_body(command: CommandSpec, scenario: Scenario) -> Body:
         return Order(
             command.order, b"".join([each.order_data(scenario, command) for each in shipped_systems(scenario)])
         )
-    body = body_of(command, robot_names(scenario), swarm_of(scenario), expiries(scenario))
+    body = body_of(command, roster_names(scenario), swarm_of(scenario), expiries(scenario))
     return dated(body, round(command.at_s * scenario.control.rate_hz)) if isinstance(body, Order) else body
 
 

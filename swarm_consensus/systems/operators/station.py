@@ -108,7 +108,7 @@ class StationCheck:
         self._is_fixed = scenario.control.starts == "file"  # no robot leaves or is retired
         self._knows_starts = bool(scenario.obstacles) and (is_simulated or self._is_fixed)
         rules = OrderValidator(config, sites=goals_and_sites(scenario)[1], behaviour=scenario.mission.behaviour)
-        self._names, self._idle = config.names, (config.task.base, *config.task.relays)
+        self._names, self._idle = config.names, config.task.idle
         self._log = Commands(founders(scenario), b"", rules)  # it checks no signature, so simulated keys will do
         self._log.fleet = rules.fleet if self._is_fixed else structs.replace(rules.fleet, running=0, area=0.0)
 

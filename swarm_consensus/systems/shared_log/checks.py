@@ -11,7 +11,8 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fields import label_problems, name_problems
 from swarm_consensus.scenario.losses import deaths_of, end_of_majority
-from swarm_consensus.scenario.roster import members, robot_names
+from swarm_consensus.scenario.roster import members, names_of, roster_names
+from swarm_consensus.systems.shared_log.computer_checks import computer_problems
 from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh_of, settings_of, times_of, voters_of
 from swarm_consensus.systems.shared_log.load import load_notes
 from swarm_consensus.systems.shared_log.schema import Agreement, When
@@ -28,7 +29,8 @@ def problems(scenario: Scenario) -> Iterator[str]:
             if getattr(expect, field) not in (None, {}):
                 yield f"expect.{field} is given, but agreement is missing: there is no log to evaluate"
         return
-    yield from _voter_problems(agreement, robot_names(scenario))
+    yield from computer_problems(scenario, agreement)
+    yield from _voter_problems(agreement, roster_names(scenario))
     yield from _setting_problems(scenario, agreement)
     yield from _job_problems(scenario, agreement)
     yield from _lock_problems(agreement)
@@ -50,7 +52,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
 
 def _voter_problems(agreement: Agreement, names: list[str]) -> Iterator[str]:
     voters: list[str] = []
-    if agreement.voters == []:
+    if agreement.voters == [] and not agreement.computers:
         yield ("agreement.voters is empty, must name at least 1 robot; omit it for the default of up to five voters")
     for label in agreement.voters or ():
         yield from label_problems("agreement.voters", [label], names)
@@ -62,12 +64,14 @@ def _voter_problems(agreement: Agreement, names: list[str]) -> Iterator[str]:
             f"agreement.voters names {len(voters)} robots, must be at most {MOST}; the other robots receive the "
             "log as learners"
         )
+    elif (count := len({*voters, *agreement.computers})) > MOST:
+        yield f"agreement.computers and agreement.voters name {count} voters together, must be at most {MOST}"
 
 
 def _replacement_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
     if agreement.replace_s is None:
         return
-    names = robot_names(scenario)
+    names = roster_names(scenario)
     if agreement.replace_s < 2 * agreement.election_s:
         least = f"{2 * agreement.election_s:g} s, two election timeouts, or a voter that is only slow is replaced"
         yield f"agreement.replace_s is {agreement.replace_s:g}, must be at least {least}"
@@ -143,13 +147,13 @@ def notes(scenario: Scenario) -> Iterator[str]:
     log = log_config_of(scenario)
     if log is None or scenario.agreement is None:
         return
-    config = log.config(len(robot_names(scenario)))
+    config = log.config(len(roster_names(scenario)))
     yield advice(config)
     if scenario.squads is None:
         yield from load_notes(scenario, scenario.agreement)
-    joins = [robot.joins_s for robot in scenario.robots for _ in range(robot.count or 1)]  # in roster order
+    names, joins = roster_names(scenario), {name: each.joins_s for each in scenario.robots for name in names_of(each)}
     count = len(config.voters)
-    begins = sorted(joins[voter] for voter in config.voters)[founding_quorum(count) - 1]
+    begins = sorted(joins.get(names[voter], 0.0) for voter in config.voters)[founding_quorum(count) - 1]
     if begins > 0:
         yield f"the log starts at {begins:g} s, once {founding_quorum(count)} of its {count} voters have joined"
     end = end_of_majority(deaths_of(scenario), config.voters)

@@ -10,7 +10,7 @@ from swarm_consensus.agreement.schedule import Every, Schedule
 from swarm_consensus.agreement.trigger import Times
 from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.roster import members, names_of, robot_names
+from swarm_consensus.scenario.roster import members, names_of, roster_names
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.shared_log.schema import Agreement, Job, Permits
 
@@ -31,9 +31,9 @@ class LeaseTimes(Protocol):
 
 def voters_of(agreement: Agreement, names: list[str], added: int = 0) -> list[str]:
     """Return the voters' names: those in the world file, or the first of the roster without its `added` last."""
-    if agreement.voters is not None:
-        named = {name for label in agreement.voters for name in members(label, names)}
-        return [name for name in names if name in named]
+    if agreement.voters is not None or agreement.computers:
+        named = {name for label in agreement.voters or () for name in members(label, names)}
+        return [name for name in names if name in named or name in agreement.computers]
     most = min(VOTERS, len(names) - added)
     return names[: most - (most % 2 == 0)]
 
@@ -85,7 +85,7 @@ def log_config_of(scenario: Scenario) -> LogConfig | None:
     agreement = scenario.agreement
     if agreement is None:
         return None
-    names, rate = robot_names(scenario), scenario.control.rate_hz
+    names, rate = roster_names(scenario), scenario.control.rate_hz
     added = sum(len(names_of(entry)) for entry in scenario.robots if entry.added)
     return LogConfig(
         voters=tuple(names.index(name) for name in voters_of(agreement, names, added)),
@@ -95,4 +95,5 @@ def log_config_of(scenario: Scenario) -> LogConfig | None:
         report=0 if agreement.report_s is None else max(round(agreement.report_s * rate), 1),
         locks=tuple(agreement.locks),
         lock_lease=lease_of(agreement.permits or Permits(), agreement.clock_drift, rate),
+        computers=tuple(map(names.index, agreement.computers)),
     )

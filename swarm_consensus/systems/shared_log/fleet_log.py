@@ -46,7 +46,7 @@ class _FleetVoters(VoterReplacement):
     """Moves the votes to robots that stay. If all leave, all get a vote, so that any majority can resume the log."""
 
     def __init__(self, own: int, config: LogConfig, fleet: Ledger) -> None:
-        super().__init__(own, len(config.voters), config.replace)
+        super().__init__(own, len(config.voters), config.replace, config.computers)
         self._fleet = fleet
         self._settling = config.settings.delay_ticks
         self._gone: set[int] = set()
@@ -63,6 +63,8 @@ class _FleetVoters(VoterReplacement):
             gone, wanted = dismissed(self._fleet), len(self._fleet.seats)
         elif self._quiet < self._settling:
             return None  # robots often leave together, and a handover to one of them would waste round trips
+        else:
+            gone = gone | self._stand_ins(config, heard - gone, fit - gone, gone)
         return next_config(config, self._own, heard, fit, wanted, gone, self._patient)
 
 

@@ -20,6 +20,7 @@ from swarm_consensus.network.channel import Outage
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_log.configuration import log_config_of
@@ -48,7 +49,7 @@ class LogJudge(Judge):
         config = log_config_of(scenario)
         assert config is not None
         self._scenario = scenario
-        self._names = tuple(robot.name for robot in robots)
+        self._names = (*[robot.name for robot in robots], *computer_names(scenario))
         self._voters = config.voters
         self._outages: tuple[Outage, ...] = channel_model(scenario, robots).partitions
         self._rate = scenario.control.rate_hz
@@ -60,8 +61,8 @@ class LogJudge(Judge):
         self._digests: dict[tuple[int, int], tuple[str, int]] = {}  # by log and index: first digest, and its robot
         self._highest = ((0, 0), "")  # log and index, and the digest there
         self._leaders: dict[tuple[int, int], str] = {}  # by log and term
-        self.commit: NDArray[np.int_] = np.zeros(len(robots), dtype=int)  # as each robot last reported
-        self.alive: NDArray[np.bool_] = np.ones(len(robots), dtype=bool)
+        self.commit: NDArray[np.int_] = np.zeros(len(self._names), dtype=int)  # as each robot last reported
+        self.alive: NDArray[np.bool_] = np.ones(len(self._names), dtype=bool)
         self.diverged: tuple[float, str] | None = None  # time, s, and description of the first contradiction
         self.minority = 0  # entries committed without a majority
         self.minority_who = ""
@@ -71,11 +72,11 @@ class LogJudge(Judge):
         self.stopped: dict[str, str] = {}  # robots whose replica has stopped, with the reason
 
     def look(self, record: TickRecord) -> None:
-        self._note_changes(record)
-        self.alive, self._end_s = record.alive, record.time + 1.0 / self._rate
-        for robot, status in enumerate(record.status):
+        self.alive, self._end_s = record.roster_alive, record.time + 1.0 / self._rate
+        self._note_changes(record.time)
+        for robot, status in enumerate((*record.status, *record.computers)):
             reported = status.report_of(LogStatus) if status is not None else None
-            if status is None or reported is None or not record.alive[robot]:
+            if status is None or reported is None or not self.alive[robot]:
                 continue
             log = self._log_of(status)
             if reported.stopped:
@@ -144,22 +145,22 @@ class LogJudge(Judge):
         if time - interval.since > self.slowest:
             self.slowest, self.slowest_when = time - interval.since, f"after {interval.what} at {interval.since:.2f} s"
 
-    def _note_changes(self, record: TickRecord) -> None:
+    def _note_changes(self, time: float) -> None:
         """Start a new interval when a partition starts or heals, or a robot crashes or restarts."""
-        active = tuple(outage.start <= record.time < outage.end for outage in self._outages)
-        reported = (active, record.alive.tobytes())
+        active = tuple(outage.start <= time < outage.end for outage in self._outages)
+        reported = (active, self.alive.tobytes())
         if reported == self._topology:
             return
         before, self._topology = self._topology, reported
         groups = self._groups(active)
-        self._end(record.time)
-        majority = frozenset().union(*(group for group in groups if self._has_majority(group, record.alive)))
-        majority = frozenset(robot for robot in majority if record.alive[robot])
+        self._end(time)
+        majority = frozenset().union(*(group for group in groups if self._has_majority(group, self.alive)))
+        majority = frozenset(robot for robot in majority if self.alive[robot])
         highest = int(self.commit.max(initial=0))
         what = (
             "the start" if not before else "a partition or its healing" if before[0] != active else "a crash or restart"
         )
-        self._interval = _Interval(record.time, what, majority, highest, highest, set(majority))
+        self._interval = _Interval(time, what, majority, highest, highest, set(majority))
 
     def _groups(self, active: Sequence[bool]) -> list[frozenset[int]]:
         """Return the groups into which the active partitions split the robots."""

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.systems import shipped_systems
 from swarm_consensus.systems.shared_log.status import LogStatus
 
@@ -48,4 +48,4 @@ ONE = LogLayout()
 
 def layout_of(scenario: Scenario) -> LogLayout:
     found: list[LogLayout | None] = [system.log_layout(scenario) for system in shipped_systems(scenario)]
-    return next(filter(None, found), None) or LogLayout(tuple(robot_names(scenario)))
+    return next(filter(None, found), None) or LogLayout(tuple(roster_names(scenario)))

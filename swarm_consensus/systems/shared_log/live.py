@@ -19,7 +19,7 @@ from swarm_consensus.network.seal import Identity
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.reading.find import find_world, load
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.shared_log.layout import layout_of
 from swarm_consensus.systems.shared_log.queries import Seal, is_page_signed_by
 from swarm_consensus.systems.shared_log.query_client import QueryClient, Wanted
@@ -81,7 +81,7 @@ def call(
         scenario, scenario_file = scenario_file, scenario_file.name
     else:
         scenario = load(find_world(scenario_file))
-    names = tuple(robot_names(scenario))
+    names = tuple(roster_names(scenario))
     if robot not in names:
         hint = nearest(robot, names) or f"; its robots are {', '.join(names)}"
         raise InputError([f"{scenario_file}: no robot is named '{robot}'{hint}"])

@@ -66,6 +66,7 @@ class LogConfig:
     locks: tuple[str, ...] = ()  # locks available to applications
     lock_lease: LeaseSettings = LeaseSettings()
     members: tuple[int, ...] | None = None  # voters and learners; None: the whole roster
+    computers: tuple[int, ...] = ()  # voters that get their votes back when they return
 
     def config(self, count: int) -> Config:
         """Return the initial voters and learners for a roster of `count` robots."""
@@ -147,7 +148,7 @@ class LogNode(LogHost):
 
     def _replacement(self, config: LogConfig) -> VoterReplacement:
         """Return the policy that replaces voters."""
-        return VoterReplacement(self._own, len(config.voters), config.replace)
+        return VoterReplacement(self._own, len(config.voters), config.replace, config.computers)
 
     def _fenced(self, machines: Mapping[str, Machine]) -> Mapping[str, Machine]:
         """Return the state machines, wrapped in any guards that commands must pass."""

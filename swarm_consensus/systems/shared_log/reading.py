@@ -26,7 +26,7 @@ from swarm_consensus.agreement.sessions import Command, Machine, Open, Sessions
 from swarm_consensus.errors import InputError, nearest, try_decode
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.registry import SHIPPED, shipped
-from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of
 
@@ -162,7 +162,7 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
     if not (folder / "world.yaml").is_file():
         raise InputError([f"{folder}: no run folder, world.yaml is missing"])
     scenario = load(folder / "world.yaml")
-    names = tuple(robot_names(scenario))
+    names = tuple(roster_names(scenario))
     if scenario.agreement is None:
         raise InputError(
             [f"{folder}: the robots of this run shared no log, because its world file has no section agreement"]

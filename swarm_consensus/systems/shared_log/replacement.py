@@ -67,10 +67,14 @@ def next_config(
 
 
 class VoterReplacement:
-    """The leader's failure detector: keeps `wanted` voters and replaces any that is silent for `silence` ticks."""
+    """The leader's failure detector: keeps `wanted` voters and replaces any that is silent for `silence` ticks.
 
-    def __init__(self, own: int, wanted: int, silence: int) -> None:
+    A robot that has replaced one of the `computers` gives the vote back, since only a computer is always in range.
+    """
+
+    def __init__(self, own: int, wanted: int, silence: int, computers: Collection[int] = ()) -> None:
         self._own = own
+        self._computers = set(computers)
         self._wanted = wanted
         self._silence = silence
         self._since: int | None = None  # tick at which this robot became leader; members do not reply to it before that
@@ -124,4 +128,15 @@ class VoterReplacement:
 
     def _next(self, config: Config, heard: set[int], fit: set[int]) -> Config | None:
         """Return the next configuration or None, as `next_config` does."""
-        return next_config(config, self._own, heard, fit, self._wanted, patient=self._patient)
+        leaving = self._stand_ins(config, heard, fit, set())
+        return next_config(config, self._own, heard, fit, self._wanted, leaving, self._patient)
+
+    def _stand_ins(self, config: Config, heard: set[int], fit: set[int], gone: set[int]) -> set[int]:
+        """Return the robots that must give up their votes, or get none, to make room for the running computers."""
+        voters, living = set(config.voters) - gone, {self._own, *heard}
+        ready = self._computers & (fit | voters & living)
+        if not ready:
+            return set()
+        robots = sorted(voters - self._computers, key=lambda robot: (robot not in living, robot != self._own, robot))
+        room = self._wanted - len(ready)
+        return {*robots[room:], *(fit - self._computers if ready & fit else ())}

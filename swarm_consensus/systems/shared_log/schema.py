@@ -42,7 +42,8 @@ class Permits(Strict, frozen=True):
 class Agreement(Strict, frozen=True):
     """The replicated log (Raft) and its state machines; see docs/specification/agreement.md."""
 
-    voters: list[str] | None = None  # 1 to 7 robots, by name or group; default: the first five, three or one
+    # 1 to 7 robots, by name or group; default: the first five, three or one, or none if there are `computers`
+    voters: list[str] | None = None
     election_s: Positive = 1.5  # election timeout, randomised up to twice this value
     heartbeat_s: Positive = 0.4  # the leader's heartbeat interval
     delay_s: NotNegative = MESH_DELAY_S  # typical one-way latency of the mesh; exceeding it causes extra elections
@@ -55,5 +56,6 @@ class Agreement(Strict, frozen=True):
     replace_s: Positive | None = None  # a learner replaces a voter that the leader has not received for this long
     permits: Permits | None = None  # dock leases from the log
     locks: list[str] = []  # identifiers of locks for your programs, each a service on every robot
+    computers: list[str] = []  # names of voters without a body or a position, wired to `radio.access_points_m`
 
     uncompared = "budget_bytes_s report_s"

@@ -31,7 +31,8 @@ class SharedLogSystem(System):
         if log is not None and layout_of(scenario).is_one:  # otherwise another system hosts the log
             from swarm_consensus.systems.shared_log.component import LogComponent
 
-            return Equipment(LogComponent, log, keeps_files=False, founders=log.config(len(robots)))
+            founders = log.config(len(robots) + len(log.computers))
+            return Equipment(LogComponent, log, keeps_files=False, founders=founders)
         return None
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Any) -> Iterator[Any]:

@@ -43,7 +43,7 @@ from swarm_consensus.systems.tasks.model.actions import (
     TaskAction,
     read_reply,
 )
-from swarm_consensus.systems.tasks.model.commands import TASKS, Cancel, Find, Prioritise, Redirect, Submit
+from swarm_consensus.systems.tasks.model.commands import TASKS, Cancel, Find, Prioritise, Redirect, Submit, Update
 from swarm_consensus.systems.tasks.model.deck import Deck
 from swarm_consensus.systems.tasks.model.parts import LEASE, RENEWAL, OpenTask, TaskOutcome
 from swarm_consensus.systems.tasks.model.status import Picture, TaskStatus
@@ -127,7 +127,8 @@ class TasksComponent(SystemComponent):
 
     def _objection(self, task: StoredTask) -> str:
         """The validator does not know an added robot, which may be able to do the task."""
-        knows_all = len(self._robot.config.roster) <= len(self.validator.site.names)
+        config = self._robot.config
+        knows_all = len(config.roster) - len(config.computers) <= len(self.validator.site.names)
         return "".join(self.validator.problems(task)[:1]) if knows_all else ""
 
     def _recheck(self, entry: OpenTask) -> str | None:
@@ -263,6 +264,12 @@ class TasksComponent(SystemComponent):
             self._unsaid = self.triggers[-1] if self.triggers else self._unsaid
         while self._pictures and abs(self._tick * self._robot.config.period - self._pictures[0].time_s) > PICTURES_S:
             self._pictures.popleft()
+
+    def observe_fleet(self, context: TickContext) -> None:
+        """A leader submits and checks tasks only once an update of its own has shown that its board is current."""
+        self._keep_alives.observe(context)
+        if not self._client.is_current:
+            self._client.update(Update(self._name, max(context.tick, 1), (0, 0), milestones=()))
 
     def say(self, room: int) -> tuple[Raw, ...]:
         if (trigger := self._unsaid) is not None:

@@ -113,6 +113,11 @@ class ZonesComponent(SystemComponent):
         awaited = self._door_ahead() if approach.awaited is None else approach.awaited
         self._traffic.awaited = "" if awaited is None else self._zones[awaited].name
 
+    def observe_fleet(self, context: TickContext) -> None:
+        """As the leader, a computer reclaims the lease of a robot that it knows to be outside."""
+        if self.access is not None:
+            self.access.leases.context = context
+
     def _review(self, context: TickContext) -> None:
         access, rule, traffic = self.access, self._rule, self._traffic
         traffic.avoided = rule.closed.union(self._shut, self._recent(self._heard_shut, _HEARD_S))

@@ -383,7 +383,7 @@ a drone limits its travel by the distance in space:
   guarantee: S2
 parking areas stay open for a robot with a state:
   file: robot/admission/membership.py
-  old: '{*parked, *[robot for robot in silent if not shows(config, robot)]}'
+  old: '{*parked, *hidden}'
   new: parked
   origin: docs/specification/guarantees.md
   guarantee: S13

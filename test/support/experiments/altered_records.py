@@ -17,10 +17,10 @@ from experiments.awkward_inputs import DOOR, SURVEY
 from experiments.gateway import Depot, delivery, depot
 from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.robot.failures import INTERNAL_ERROR
-from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.systems.operators import order_syntax as syntax
 from swarm_consensus.systems.operators.roles import Order, Ruling
 from swarm_consensus.systems.shared_log.component import LogComponent

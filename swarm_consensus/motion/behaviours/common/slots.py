@@ -147,7 +147,7 @@ class Places:
     def _enrol(self, count: int) -> None:
         """Set the size of the roster. A robot that is added to a full formation is a spare."""
         task, own = self._briefing.task, self._briefing.index
-        bidders = [robot for robot in range(count) if robot not in (task.centre, task.base, *task.relays)]
+        bidders = [robot for robot in range(count) if robot not in (task.centre, *task.idle)]
         self._count = count
         self.has_spares = len(bidders) > len(task.slots)  # more robots than slots
         self._rank = bidders.index(own) if own in bidders else 0
@@ -221,7 +221,7 @@ class Places:
 
     @property
     def _stays(self) -> bool:
-        return self._briefing.index in (self._briefing.task.base, *self._briefing.task.relays)
+        return self._briefing.index in self._briefing.task.idle
 
     def _open(self, situation: Situation) -> Auction:
         """Start an auction from the current positions."""
