@@ -11,6 +11,10 @@ a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_
 a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
 a closed zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_leaves_a_closed_zone_but_does_not_enter_again
 a command passes without a check of its arc: test/robot/test_pass_through.py::test_arc_into_a_wall_is_slowed_although_the_heading_is_parallel_to_it
+a computer may be on a dock: test/systems/shared_log/test_computers.py::test_the_computer_takes_no_place_on_a_dock
+a computer may hide behind a corner: test/systems/shared_log/test_computers.py::test_a_rover_with_a_scanner_is_in_contact_with_the_computer_and_does_not_slow_down_for_it
+a computer reclaims no zone: test/systems/shared_log/test_computers.py::test_the_computer_reclaims_a_zone_from_a_robot_that_has_failed_outside_it
+a computer relies on a robot's limited travel: test/systems/shared_log/test_computers.py::test_the_computer_does_not_assume_that_a_lost_robot_has_limited_its_travel_towards_it
 a corridor halves the clearance: test/safety/test_rectangle.py::test_in_a_corridor_a_rover_keeps_its_whole_margin_from_what_is_not_the_station
 a corridor has no sides and no end: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
 a corridor has no speed limit: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
@@ -122,6 +126,7 @@ a robot drives off during an action: test/systems/tasks/deliveries/test_loads.py
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
+a robot keeps the vote of a computer: test/systems/shared_log/test_computers.py::test_a_robot_takes_the_vote_while_the_computer_reboots_and_gives_it_back
 a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
 a robot moves unheard for ever: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
@@ -147,6 +152,7 @@ a run of returns spans any gap: test/safety/test_teammate_rule.py::test_a_teamma
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
 a scan of any age allows a command: test/safety/test_teammate_rule.py::test_an_old_scan_allows_no_command
 a scanner shows a robot of any height: test/worlds/test_true_bodies.py::test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss[below its scan plane]
+a silent computer may be in a parking area: test/systems/shared_log/test_computers.py::test_a_silent_computer_closes_no_parking_area
 a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
@@ -312,9 +318,11 @@ random 1.46: test/systems/tasks/deliveries/test_task_actions.py::test_a_load_is_
 random 1.47: test/systems/tasks/test_task_rounds.py::test_rover_leaves_the_others_for_a_stop_beyond_the_links_and_serves_it
 random 1.48: test/systems/tasks/board/test_task_board.py::test_first_find_ends_a_search_but_no_survey
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+robots avoid the position in a computer's frames: test/systems/shared_log/test_computers.py::test_rovers_deliver_to_the_position_in_the_frames_of_the_computer[file]
 robots do not follow their planned course: test/worlds/test_traffic.py::test_all_arrive_where_only_one_fits[0-door]
 robots do not squeeze past each other: test/worlds/test_traffic.py::test_two_robots_pass_in_a_corridor_wherever_they_meet[7.0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]
+robots wait for a computer's position: test/systems/shared_log/test_computers.py::test_a_robot_has_a_quorum_with_the_computer_and_none_without[partner0-True]
 roles are fresh without a read: test/systems/operators/test_authority.py::test_a_robot_that_has_just_started_denies_and_says_why
 roles never become stale: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
 roles stay fresh twice as long: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks

@@ -38,6 +38,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.public import SYSTEM as OPERATORS
@@ -362,7 +363,8 @@ class _Debrief:
             )
         if missing := self._names(absent & (ticks[PositionSource.FRAMES] == 0)):
             yield f"No record of {', '.join(missing)}, and no frame either: left out of every result."
-        if strangers := [name for name in recorded if name not in names]:
+        known = (*names, *computer_names(self._monitor.scenario))
+        if strangers := [name for name in recorded if name not in known]:
             yield f"The records of {', '.join(strangers)} are left out: not in this world file."
         for name, track in zip(names, self._timeline.tracks, strict=True):
             if track.gaps:

@@ -17,6 +17,7 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.systems.shared_log.public import LogStatus
 from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.zones.public import DOOR_SHUT, LOST_HOLDER, TOO_FAST
@@ -95,7 +96,7 @@ def _log_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
 
 def dead_spot_s(scenario: Scenario, name: str, last: Status | None) -> float:
     """Return for how long a robot with this `last` status may be at work without radio contact, s."""
-    if scenario.control.separation != "scanner" or name == scenario.mission.base:
+    if scenario.control.separation != "scanner" or name in (scenario.mission.base, *computer_names(scenario)):
         return 0.0
     work = None if last is None else last.report_of(TaskStatus)
     is_parked = last is not None and work is not None and work.activity == "idle" and not last.desired.any()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping
 from typing import Any, Literal, TypeAlias
 
@@ -78,12 +79,13 @@ def robot_states(client: SwarmClient) -> list[RobotState]:
 
 def _with_status(state: RobotState, status: Status, age: float) -> RobotState:
     work, place = status.report_of(TaskStatus), status.reference.round(2).tolist()
+    place = [] if math.isnan(place[0]) else place  # a computer has none, nor has a robot before its first odometry
     state = replace(state, charge=status.charge, position_m=place[:2], age_s=round(age, 1))
     if work is not None:
         state = replace(state, task="" if work.task is None else work.task.name, load=work.load)
     if not state.heard:
         return state
-    in_service = work is not None and not work.out_of_service and is_fit(status)
+    in_service = bool(place) and work is not None and not work.out_of_service and is_fit(status)
     activity = "" if work is None else work.activity
     return replace(state, in_service=in_service, status=status.text, activity=activity, reason=status.reason.value)
 

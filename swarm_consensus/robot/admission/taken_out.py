@@ -20,7 +20,8 @@ EVERYWHERE: Final = ""  # the zone of a `free` that names none
 
 def taken_out(config: AgentConfig, orders: ActiveOrders, neighbours: Neighbours) -> dict[int, int]:
     """Return the lost robots that were declared off the floor after their last sign of life, with the order's tick."""
-    ticks = {robot: orders.freed.get((EVERYWHERE, config.roster[robot].name), -1) for robot in neighbours.lost}
+    lost = [robot for robot in neighbours.lost if robot not in config.computers]
+    ticks = {robot: orders.freed.get((EVERYWHERE, config.roster[robot].name), -1) for robot in lost}
     return {robot: tick for robot, tick in ticks.items() if tick > neighbours.lease.last[robot]}
 
 

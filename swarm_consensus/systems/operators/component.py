@@ -197,6 +197,7 @@ class OperatorsComponent(SystemComponent):
 
     def observe_fleet(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
+        self._taken_out.update(context.neighbours, context.tick)
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         return self._goal.adjust(situation, preferred)

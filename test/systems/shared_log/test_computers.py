@@ -13,13 +13,15 @@ import pytest
 from office_site import delivery, office_site
 
 import swarm_consensus as sc
+from swarm_consensus.ground_station.client.alarms import dead_spot_s
 from swarm_consensus.ground_station.console.picture import SwarmPicture
+from swarm_consensus.ground_station.gateway.forms import robot_states
 from swarm_consensus.ground_station.gateway.simulated import SimulatedSwarm
 from swarm_consensus.network.frame import decode
+from swarm_consensus.robot.admission.taken_out import EVERYWHERE, taken_out
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.loading import examine
 from swarm_consensus.systems.shared_log.component import LogComponent
@@ -131,6 +133,15 @@ def test_a_silent_computer_closes_no_parking_area() -> None:
 
 
 @pytest.mark.slow
+def test_the_order_free_does_not_give_a_computer_a_position() -> None:
+    loop = started(mission=STANDING, faults=[{"robot": "office", "crash_s": 0.5}])
+    robot = loop.agents[0]
+    run_until(loop, lambda: robot.neighbours.lost)
+    robot.parts.orders.freed = {(EVERYWHERE, "office"): loop.engine.tick}
+    assert taken_out(robot.config, robot.parts.orders, robot.neighbours) == {}
+
+
+@pytest.mark.slow
 def test_an_operator_cannot_declare_a_running_computer_away() -> None:
     world = office_site(control=ANYWHERE, notices=[{"at_s": 1, "robot": "office", "word": "away"}], duration_s=1.5)
     with sc.Simulation(world, physics="kinematic") as sim:
@@ -178,13 +189,16 @@ def test_the_gateway_hears_the_computer_and_the_console_does_not_draw_it() -> No
     world = office_site(**OPERATORS)
     scenario = parse_values(world)
     with closing(SimulatedSwarm(Options(world, physics="kinematic"), scenario)) as swarm:
-        tasks = swarm.connect("ada").tasks()
+        client = swarm.connect("ada")
+        tasks = client.tasks()
         while not tasks.done():
             swarm.step()
         assert tasks.result() == []
-        output = swarm.engine.computers.outputs[0]
-    assert (output.status.text, output.status.is_stopped) == ("running as a computer", False)
-    assert output.status.reason is Reason.ARRIVED
+        state = robot_states(client)[OFFICE]
+    assert (state.heard, state.in_service, state.position_m, state.status) == (True, False, [], "running as a computer")
+    assert (
+        dead_spot_s(parse_values(office_site(vehicles=LIDAR, control={"separation": "scanner"})), "office", None) == 0
+    )
     plain = started()
     plain.step()
     picture = SwarmPicture(scenario, placed_roster(scenario))
