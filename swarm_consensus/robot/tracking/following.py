@@ -43,6 +43,8 @@ class DifferentialDrive:
         self._gain: float = model.gain
         self._aside: float = _ASIDE_SENSING if model.scanners else _ASIDE
         self._yaw_rate: float = model.yaw_rate
+        self._lag: float = model.lag
+        self._braking: float = model.braking
         self._yaw_braking: float = model.braking / model.radius  # rad/s^2, if the rim brakes as the vehicle does
 
     def admitted(self, gap: float, velocity: float, bound: float, period: float, reverses: bool = False) -> float:
@@ -60,18 +62,29 @@ class DifferentialDrive:
         return most / abs(velocity) if abs(velocity) > most else 1.0
 
     def turn(
-        self, gap: tuple[float, float], velocity: tuple[float, float], bound: float, gain: float, ahead: float
+        self,
+        gap: tuple[float, float],
+        velocity: tuple[float, float],
+        bound: float,
+        gain: float,
+        ahead: float,
+        driving: float = 0.0,
     ) -> float:
         """Return the yaw rate, rad/s, for the filtered `velocity`, m/s, before it is slowed down.
 
         `gap` leads from the stopping point to the setpoint, m. `bound` is the tracking error bound, m, and `gain` that
         of the position error, 1/s. `ahead` is the time for which the vehicle may keep the command, s; its heading error
         does not grow meanwhile.
+
+        The stopping point of a vehicle that is `driving` forwards, m/s, swings with its heading, which closes the gap
+        too. A turn that ignored this would be too large by up to a factor of three, and the vehicle would weave.
         """
         forward, left = velocity
         speed = math.sqrt(forward * forward + left * left)
         if speed >= _STILL or (abs(left) >= _LEAST and gap[1] * left > _WAITS * bound * abs(left)):
-            angle = math.atan2(left + gap[1] * min(gain, speed / (_PURSUIT * bound)), forward)
+            pursuit = min(gain, speed / (_PURSUIT * bound))  # 1/s
+            stopping = (self._lag + 0.5 * driving / self._braking) * driving  # m
+            angle = math.atan2(left + pursuit * gap[1], forward + pursuit * stopping)
         elif abs(gap[1]) > _TOLERATED * bound:  # face the setpoint with the nearer end
             angle = math.atan2(gap[1] if gap[0] >= 0.0 else -gap[1], abs(gap[0]))
         else:
@@ -334,8 +347,9 @@ def tracking_command(
         return VelocityCommand(np.array((forward * scale, left * scale, uz * scale)), 0.0)
     if traits.drive is not None:
         error = cosine * gap[0] + sine * gap[1], cosine * gap[1] - sine * gap[0]
-        turn = traits.drive.turn(error, (cosine * u + sine * v, cosine * v - sine * u), bound, gain, ahead)
-        return VelocityCommand(np.array((min(max(forward, -most), most), 0.0, 0.0)), turn)
+        forward, wanted = min(max(forward, -most), most), (cosine * u + sine * v, cosine * v - sine * u)
+        turn = traits.drive.turn(error, wanted, bound, gain, ahead, max(forward, 0.0))
+        return VelocityCommand(np.array((forward, 0.0, 0.0)), turn)
     turn = left / traits.lookahead
     scale = min(1.0, most / max(abs(forward), 1e-9), traits.yaw_rate / max(abs(turn), 1e-9))
     return VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale)
