@@ -26,6 +26,7 @@ CRUISE: Final = 0.9  # share of a speed limit at which the setpoint moves
 COMMAND: Final = 0.95  # and that a command may have; a vehicle with lag approaches it without ever reaching it
 _MARGIN: Final = 0.02  # m, between a zone and a body at its error bounds
 _STEPS: Final = 64  # of a table of speeds
+_REFINEMENTS: Final = 6
 _TOUCHING: Final = 1e-6  # m
 
 
@@ -65,8 +66,10 @@ class SpeedEnvelope:
             needed.append(braking + decay)
         self._distances: list[float] = []  # m, from which each command is allowed
         for distance in needed:
-            fastest = speeds[bisect_right(needed, distance + top * (hold + lag), hi=_STEPS)]  # while it keeps that
-            self._distances.append(distance + min(fastest, top) * (hold + lag))
+            fastest = top  # m/s, while it keeps that command; each bound on its distance gives a lower one
+            for _ in range(_REFINEMENTS):
+                fastest = min(speeds[bisect_right(needed, distance + fastest * (hold + lag), hi=_STEPS)], top)
+            self._distances.append(distance + fastest * (hold + lag))
         self.reach = self._distances[-1]  # m, beyond which no command is too fast
 
     def command(self, distance: float) -> float:

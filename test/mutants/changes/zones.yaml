@@ -13,8 +13,8 @@ a speed limit allows for no braking:
   guarantee: S17
 a speed limit forgets the command timeout:
   file: safety/zones.py
-  old: distance + min(fastest, top) * (hold + lag)
-  new: distance
+  old: self._distances.append(distance + fastest * (hold + lag))
+  new: self._distances.append(distance)
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit applies to the centre:
