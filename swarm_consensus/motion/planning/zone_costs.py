@@ -20,6 +20,7 @@ REVERSING: Final = 0.5  # m that a robot in a lane may move against it, as after
 _AGAINST: Final = 10.0  # cost per metre against a lane, where that is allowed at all
 _LEASED: Final = 2.0  # extra cost per metre in a zone with a capacity, for the wait
 _AVOIDED: Final = 1000.0  # the same in a zone that is closed: a path enters it only if there is no other
+PASSAGE_S: Final = 10.0  # for which a robot holds a zone with a capacity, by estimate
 _ELEMENTS: Final = 2**18  # of the arrays of one batch
 
 
@@ -171,6 +172,8 @@ class ZoneTraffic:
         Where it goes instead of to its goal, (2,) m: to wait for a zone, or to leave one. None if it goes on.
     awaited
         The name of the zone for whose lease, door or reopening it waits; '' if there is none.
+    queues
+        By zone, the number of other robots that hold it or wait for it, if any do.
     """
 
     def __init__(self, layout: ZoneLayout) -> None:
@@ -180,7 +183,8 @@ class ZoneTraffic:
         self.permitted: frozenset[int] = frozenset()
         self.diversion: Array | None = None
         self.awaited = ""
-        self._doors = {index: _capsule(layout.polygons[index]) for index, e in enumerate(layout.zones) if e.door}
+        self.queues: dict[int, int] = {}
+        self._doors = {index: capsule_of(layout.polygons[index]) for index, e in enumerate(layout.zones) if e.door}
 
     def toll(self, x: float, y: float, u: float, v: float) -> float:
         """Return the cost of a short move from (x, y) to (u, v) beyond its length, m; infinite against a lane."""
@@ -208,6 +212,16 @@ class ZoneTraffic:
         along = self.layout.costs(points[:-1], points[1:], self.avoided, math.inf).cumsum()
         return np.asarray(self.layout.costs(points[0], points[1:], self.avoided, math.inf) > along + ACROSS)
 
+    def limited_on(self, way: Array) -> list[int]:
+        """Return the zones with a capacity that a path, (k, 2) m, passes."""
+        is_passed = shapely.intersects(self.layout.polygons, shapely.linestrings(way))
+        return [zone for zone in is_passed.nonzero()[0].tolist() if self.layout.zones[zone].capacity]
+
+    def queueing(self, way: Array) -> float:
+        """Return the wait on a path, (k, 2) m, if the queues stay as long as they are; s."""
+        zones = self.layout.zones
+        return PASSAGE_S * sum([self.queues.get(zone, 0) // zones[zone].capacity for zone in self.limited_on(way)])
+
     def is_closed(self, way: Array) -> bool:
         """Return whether a path, (k, 2) m, enters an avoided zone from outside."""
         if not self.avoided:
@@ -227,7 +241,8 @@ class ZoneTraffic:
         return [capsule for index, capsule in self._doors.items() if index not in self.permitted]
 
 
-def _capsule(polygon: shapely.Polygon) -> tuple[float, float, float, float, float]:
+def capsule_of(polygon: shapely.Polygon) -> tuple[float, float, float, float, float]:
+    """Return the ends of a segment along a door, and a radius about it that contains the door's leaf; m."""
     corners = shapely.get_coordinates(shapely.oriented_envelope(polygon))
     sides = length(np.diff(corners, axis=0))
     (x, y), (u, v) = (0.5 * (corners[:-1] + corners[1:]))[int(sides[:2].argmin()) :: 2].tolist()

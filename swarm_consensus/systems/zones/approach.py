@@ -17,6 +17,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
 from swarm_consensus.systems.zones.crossing import Crossing, next_crossing, place_to_wait
+from swarm_consensus.systems.zones.door_line import DoorLine
 from swarm_consensus.systems.zones.retreat import ZoneRetreat
 from swarm_consensus.utilities.arrays import Array, length
 
@@ -40,6 +41,8 @@ class ZoneApproach:
         The zones whose leases the robot should acquire now.
     awaited
         The zone for which it waits, or None.
+    facing
+        The direction of the door, (2,), once the robot has reached its place in the line there; else None.
     """
 
     def __init__(self, robot: RobotContext, traffic: ZoneTraffic, access: ZoneAccess | None) -> None:
@@ -59,6 +62,8 @@ class ZoneApproach:
         self._place: Array | None = None  # (2,) m, where it waits
         self._is_next = False  # in a queue
         self._chosen = 0.0  # s, when that was chosen
+        self._line: DoorLine | None = None
+        self.facing: Array | None = None
 
     def review(self, context: TickContext, way: Array | None, touched: set[int], closed: frozenset[int]) -> None:
         """`way` is the robot's path, (k, 2) m; None if it has no goal. It `touched` these zones in this tick."""
@@ -85,7 +90,12 @@ class ZoneApproach:
         self.needed = ahead & self.limited if is_near and is_passable and now > self._paused else set()
         missing = ahead - (self._access.held if self._access is not None and self.needed else set())
         self.awaited = min(missing & closed or missing) if missing and is_near else None
-        self._find_place(context, gated - touched, now)
+        line_place = self._place_in_line(context, gated - touched, now) if is_passable else None
+        self._face_door(here, line_place)
+        if line_place is not None:
+            self._place = line_place
+        else:
+            self._find_place(context, gated - touched, now)
         if exit_place is None and way is not None and task.behaviour == "flocking" and crossing.distance < reach:
             exit_place = way[-1]  # cohesion would keep it with those that wait
         traffic.diversion = exit_place if self._place is None else self._place
@@ -93,6 +103,33 @@ class ZoneApproach:
 
     def _apart(self, context: TickContext) -> float:
         return max(context.neighbours.widest, 2.0 * self._traffic.layout.clearance) + _MARGIN
+
+    def _place_in_line(self, context: TickContext, gated: frozenset[int], now: float) -> Array | None:
+        """Return a place in front of a door, (2,) m; None if the robot waits for none, or has no room."""
+        door, access, layout = self.awaited, self._access, self._traffic.layout
+        if access is None or door is None or not self._is_only_a_door:
+            self._line = None
+            return None
+        if self._line is None or self._line.door != door:
+            self._line = DoorLine(layout, door, self.crossing.points[0])
+        line, leases, known = self._line, access.leases, context.neighbours.places
+        rivals = leases.rivals(door).intersection(context.neighbours.placed)
+        line.observe({robot: (known.x[robot], known.y[robot]) for robot in rivals})
+        ahead = leases.ahead(door) & rivals
+        place = line.place(ahead, self._apart(context), gated, self._robot.planner.guidance)
+        if place is not None and leases.is_next(door) and line.defers(ahead):
+            self._paused = now + _PAUSE_S
+        return place
+
+    def _face_door(self, here: Array, place: Array | None) -> None:
+        within = _THERE * (0.75 if self.facing is None else 1.5)
+        is_there = place is not None and math.dist(here, place) < within
+        self.facing = -self._line.outward if is_there and self._line is not None else None
+
+    @property
+    def _is_only_a_door(self) -> bool:
+        """Whether the next crossing consists of one door."""
+        return [self._traffic.layout.zones[zone].door for zone in self.crossing.distances] == [True]
 
     def _find_place(self, context: TickContext, gated: frozenset[int], now: float) -> None:
         """Choose where to wait; again if the robot does not get there, is in a holder's way, or heads the queue."""

@@ -10,6 +10,7 @@ Robots that their scanners keep apart drive on out of contact, so their leases l
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import takewhile
 from math import ceil
 from typing import Final
 
@@ -93,6 +94,11 @@ class ZoneLeases(LeaseClient):
     def is_next(self, zone: int) -> bool:
         """Return whether this robot is at the head of the queue."""
         return self.machine.places[self._names[zone]].waiting[:1] == [self._own]
+
+    def ahead(self, zone: int) -> set[int]:
+        """Return the other robots whose turn at a zone comes before this one's."""
+        waiting = [] if self.is_granted(zone) else self.machine.places[self._names[zone]].waiting
+        return self.holders(zone).union(takewhile(lambda robot: robot != self._own, waiting))
 
     @property
     def is_deadlocked(self) -> bool:
