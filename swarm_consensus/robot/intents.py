@@ -78,6 +78,10 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
         For the status; None: the preferred velocity tells.
     queues_behind
         A robot that is ahead of this one at a station.
+    takes_turns
+        The goal is a station whose queue decides who enters, so the trip does not reserve it.
+    has_queued
+        The robot has waited for that station. It yields to all other trips, since one of them is leaving there.
     awaits_controller
         The place at which the robot waits for the user's docking controller.
     awaits_log
@@ -91,6 +95,8 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     is_dock_visit: bool = False
     has_arrived: bool | None = None
     queues_behind: int | None = None
+    takes_turns: bool = False
+    has_queued: bool = False
     awaits_controller: Destination | None = None
     awaits_log: bool = False
 

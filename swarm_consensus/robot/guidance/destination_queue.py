@@ -11,18 +11,25 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Final, TypeAlias
 
 import numpy as np
+import shapely
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.destination import Destination
+from swarm_consensus.robot.guidance.corridor_lookout import CorridorLookout
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
-from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.arrays import Array, length
 
 ROOM: Final = 0.8  # m beyond their separation, between the entrance and the first robot that waits
 _BRAKING: Final = 1.0  # m before its place in the queue, at which a robot chooses where to wait
+_LOOKOUT: Final = 3.0  # m before that place, from which it watches the corridor for robots that it cannot hear
 _OVERDUE_S: Final = 10.0  # for which a station is free before the robots ahead in the queue lose their turn
 _OCCUPIES: Final = 0.6  # m from a destination, plus the length of its corridor, within which a robot is using it
+_TURNING: Final = 0.3  # m of free space about a waiting place, which a doorway or a narrow passage lacks
+_OFFSETS: Final[Array] = np.mgrid[-2.4:2.5:0.3, -2.4:2.5:0.3].reshape(2, -1).T  # m, of the candidates
+_TRIED: Final = 20  # of those, for a line of sight
 
 Rivals: TypeAlias = Callable[[], Collection[int]]  # returns the other robots known to have the same destination
 
@@ -49,6 +56,30 @@ def waiting_place(
     return guide.nearest_free_point(best if is_free else direct)
 
 
+def out_of_the_way(
+    corridor: ApproachCorridor, wanted: Array, here: Array, apart: float, guide: PathGuide, zones: ZoneTraffic | None
+) -> Array:
+    """Return the `wanted` place, (2,) m, unless a robot there would hold up the one for which it waits.
+
+    It would within `apart` of the corridor, m, in a doorway, and in a zone with a capacity. Then the result is the
+    nearest better place in sight of `here`, (2,) m, if there is one.
+    """
+    places = np.vstack((wanted, here + _OFFSETS[length(_OFFSETS).argsort(kind="stable")]))
+    points, way_in = (
+        shapely.points(places),
+        shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)]),
+    )
+    is_good = shapely.contains_xy(guide.free, places) & ~shapely.dwithin(way_in, points, apart)
+    near = shapely.clip_by_rect(guide.free.boundary, *(places.min(axis=0) - 1.0), *(places.max(axis=0) + 1.0))
+    is_good &= ~shapely.dwithin(near, points, _TURNING)
+    for zone, area in zip(zones.layout.zones, zones.layout.grown, strict=True) if zones else ():
+        if zone.capacity and not shapely.intersects(area, way_in):
+            is_good &= ~shapely.dwithin(area, points, _TURNING)
+    if is_good[0]:
+        return wanted
+    return next((place for place in places[is_good][:_TRIED] if guide.sees(here, place)), wanted)
+
+
 class DestinationQueue:
     """Call `update` in each tick until the robot is there.
 
@@ -64,6 +95,8 @@ class DestinationQueue:
         Where this robot waits for a station, (3,) m; None if it goes on.
     awaited
         A robot for which it waits there, or None.
+    has_queued
+        Whether it has had such a place.
     """
 
     def __init__(self, robot: RobotContext, destination: Destination, stay: float, rivals: Rivals) -> None:
@@ -71,12 +104,16 @@ class DestinationQueue:
         self._destination = destination
         self._stay = round(stay * robot.config.rate)  # ticks
         self._rivals = rivals
+        vehicle = robot.config.vehicle
+        self._separation = 2.0 * (vehicle.radius + vehicle.reach + vehicle.uncertainty)  # m, from its own kind
         self._occupants: dict[int, int] = {}  # the robots at the destination, and the tick since which they are
+        self._lookout: CorridorLookout | None = None
         self._free = 0.0  # s for which the corridor has been free
         self._rank = 0  # robots ahead, when `place` was chosen
         self.awaits_turn = False
         self.place: Array | None = None
         self.awaited: int | None = None
+        self.has_queued = False
 
     def update(self, context: TickContext, is_held_up: bool) -> None:
         """A robot `is_held_up` if it has stopped making progress."""
@@ -101,22 +138,36 @@ class DestinationQueue:
         """Choose where to wait for a station, and return the number of rivals that go first."""
         neighbours, here, places = context.neighbours, context.here.numbers[:2], _places(context)
         users = [robot for robot, place in places.items() if is_in_corridor(corridor, place)]
-        self._free = 0.0 if users else self._free + self._robot.config.period
         entrance = corridor.point(-corridor.length)
-        distance = math.dist(here, entrance)
+        apart = max(neighbours.widest, self._separation)  # the first counts only the robots that it hears
+        distance, aside = math.dist(here, entrance), apart + ROOM
+        if not users and distance < aside + _LOOKOUT:
+            users = self._unheard_users(context, corridor)
+        self._free = 0.0 if users else self._free + self._robot.config.period
         queueing = [robot for robot in self._rivals() if robot in places and robot not in (*users, *neighbours.lost)]
         nearer = [robot for robot in queueing if math.dist(places[robot], entrance) < distance]
         ahead = len(nearer) if self._free < _OVERDUE_S else 0
-        aside = neighbours.widest + ROOM
-        radius = aside * (1.0 + 0.5 * ahead)
+        radius = aside + ahead * (apart + 0.5 * ROOM)
         if not (users or ahead) or is_in_corridor(corridor, here) or distance > radius + 2.0 * _BRAKING:
             self.place = None
         elif (self.place is None or ahead < self._rank) and distance < radius + _BRAKING:
             self.place = context.reference.copy()
-            self.place[:2] = waiting_place(corridor, here, radius, aside, self._robot.planner.guidance)
+            guide, zones = self._robot.planner.guidance, self._robot.planner.zones
+            wanted = waiting_place(corridor, here, radius, aside, guide)
+            self.place[:2] = out_of_the_way(corridor, wanted, np.array(here), apart + 0.5 * ROOM, guide, zones)
             self._rank = ahead
+            self.has_queued = True
         self.awaited = None if self.place is None else (users or nearer)[0]
         return ahead
+
+    def _unheard_users(self, context: TickContext, corridor: ApproachCorridor) -> list[int]:
+        """Return the rivals that may move although they are not heard, if the scans show a body in the corridor."""
+        config, rivals = self._robot.config, () if self._robot.config.teammates is None else self._rivals()
+        unheard = [robot for robot in rivals if context.neighbours.newest(robot) < context.tick - config.max_age]
+        if not unheard:
+            return []
+        self._lookout = self._lookout or CorridorLookout(config, corridor)
+        return unheard if self._lookout.sees_a_body(context) else []
 
 
 def _places(context: TickContext) -> dict[int, tuple[float, float]]:

@@ -124,6 +124,8 @@ class Trip:
             goal=self.goal,
             steer=self.override if takes_pose and self.is_there else None,
             queues_behind=None if self.is_there else self._queue.awaited,
+            takes_turns=self.destination.corridor is not None and self._queue.place is None,
+            has_queued=self._queue.has_queued,
             awaits_controller=self.destination if awaits_controller else None,
         )
 

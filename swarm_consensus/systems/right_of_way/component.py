@@ -351,7 +351,7 @@ class RightOfWay(SystemComponent):
             trip = self._trip = RankedTrip(self._index, self._rate, end, 0.0 if docks else arrival, target.queues)
             self._tried = now
         trip.target = end
-        trip.passes = not (is_own or trip.done) and distance > MOVED
+        trip.passes = not ((is_own and target.is_reserved) or trip.done) and distance > MOVED
         trip.update(now, x, y, math.inf if docks else target.stay or 0.0)
         return trip
 

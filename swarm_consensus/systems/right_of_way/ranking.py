@@ -21,7 +21,7 @@ class RankedTrip:
 
     The trip that is due first has the highest priority, so no robot waits for ever while others start new trips. A
     robot that has arrived has the lowest, and one that returns to its target after making way has the next lowest.
-    One that `queues` for a zone yields to all other trips, since it waits for one of them.
+    One that `queues` for a zone or a station yields to all other trips, since it waits for one of them.
     """
 
     def __init__(self, index: int, rate: int, target: tuple[float, float], due: float, queues: bool = False) -> None:

@@ -35,7 +35,8 @@ class TrafficTarget:
     place: Array  # (2,) or (3,) m
     kind: TargetKind
     stay: float | None  # s for which the robot keeps its right of way there; None: it is no waypoint, stop or dock
-    queues: bool = False  # the robot waits there for a zone
+    queues: bool = False  # the robot waits for a zone or a station
+    is_reserved: bool = True  # the robot keeps others from planning through it after its arrival
 
 
 def is_idle(preferred: PreferredVelocity) -> bool:
@@ -59,11 +60,13 @@ class TargetFinder:
         self, path: Array | None, situation: Situation, preferred: PreferredVelocity, plans: Iterable[MotionPlan]
     ) -> TrafficTarget | None:
         """Return the target of a robot that travels on its own. `path` is that of the winning intent, (1, 2) m."""
-        stay = self._robot.active_orders.task.stay
+        stay, winner = self._robot.active_orders.task.stay, self._robot.intents.winner
         if path is None:
             goal = self._own_goal(situation, preferred, plans)
-            return None if goal is None else TrafficTarget(goal, TargetKind.GOAL, stay)
-        if not self._robot.intents.winner.is_dock_visit:
+            if goal is None:
+                return None
+            return TrafficTarget(goal, TargetKind.GOAL, stay, winner.has_queued, is_reserved=not winner.takes_turns)
+        if not winner.is_dock_visit:
             return TrafficTarget(path[0], TargetKind.STEERED, stay)
         waits = math.dist(path[0], situation.position[:2]) == 0.0
         return None if waits else TrafficTarget(path[0], TargetKind.DOCK, stay)
