@@ -59,7 +59,7 @@ class Warehouse:
 
     def _listen(self, connection, _):
         after = self.events[-1]["number"] if self.events else 0
-        stream = request(connection, "GET", f"/events?alarms=false&after={after}")
+        stream = request(connection, "GET", f"/events?after={after}")
         while not self.is_over.is_set() and (line := stream.readline()).endswith(b"\n"):
             self.events += [json.loads(line[6:])] if line.startswith(b"data: ") else []
 

@@ -125,12 +125,12 @@ def _amendments(named: Mapping[str, Any]) -> dict[str, Any]:
 
 def _events() -> dict[str, Any]:
     number, after = {"type": "integer", "minimum": 0, "maximum": LAST}, "The number of the last event that you have."
-    follow = {"type": "boolean", "default": True}
+    follow, alarms = {"type": "boolean", "default": True}, {"type": "boolean", "default": False}
     parameters = [
         {"name": "after", "in": "query", "schema": number, "description": f"{after} Default: the newest."},
         {"name": "Last-Event-ID", "in": "header", "schema": number, "description": f"{after} It overrides `after`."},
         {"name": "follow", "in": "query", "schema": follow, "description": "false: end after the newest event."},
-        {"name": "alarms", "in": "query", "schema": follow, "description": "false: only the events of tasks."},
+        {"name": "alarms", "in": "query", "schema": alarms, "description": "true: also the alarms."},
     ]
     content = {"anyOf": [{"$ref": f"{_PREFIX}TaskEvent"}, {"$ref": f"{_PREFIX}AlarmEvent"}]}
     data = {"type": "string", "contentMediaType": "application/json", "contentSchema": content}

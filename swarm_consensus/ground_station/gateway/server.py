@@ -206,7 +206,7 @@ class GatewayServer:
     async def _events(self, request: web.Request) -> web.StreamResponse:
         given = {"after": request.query.get("after"), "Last-Event-ID": request.headers.get("Last-Event-ID")}
         numbers = [_number(field, text) for field, text in given.items() if text is not None]
-        follows, has_alarms = _switch(request, "follow"), _switch(request, "alarms")
+        follows, has_alarms = _switch(request, "follow", "true"), _switch(request, "alarms", "false")
         if self._listeners >= LISTENERS:
             raise BusyError(f"{LISTENERS} clients listen to the events, which is the limit; start another gateway")
         self._listeners += 1
@@ -255,8 +255,8 @@ async def _content_of(request: web.Request) -> dict[str, Any]:
     return read_task_body(request.match_info["name"], body)
 
 
-def _switch(request: web.Request, field: str) -> bool:
-    if (text := request.query.get(field, "true")) not in ("true", "false"):
+def _switch(request: web.Request, field: str, default: str) -> bool:
+    if (text := request.query.get(field, default)) not in ("true", "false"):
         raise InputError([f"{field} is {text!r}, must be true or false"])
     return text == "true"
 

@@ -144,8 +144,8 @@ def test_a_silent_robot_is_an_alarm_in_robots_events_and_metrics_until_it_is_bac
                 swarm.step()
             return events_in(map(bytes.decode, listener.getresponse()))
 
-        assert list(listen("follow=false&alarms=false")) == []
-        events = (each for each in listen("follow=true") if each["robot"] == "bot_2")
+        assert list(listen("follow=false")) == []
+        events = (each for each in listen("alarms=true") if each["robot"] == "bot_2")
         assert next(each for each in events if each["alarm"]["cause"] == "silent")["kind"] == "alarm"
         swarm.engine.radio_cut = frozenset()
         swarm.wait(4)
