@@ -56,6 +56,18 @@ class Fix(str, Enum):
     LOST = "lost"  # no GNSS fix or no position estimate: the vehicle may drift with the wind
 
 
+class SpeedRule(str, Enum):
+    """The rule that sets a rover's speed limit below its own."""
+
+    NONE = ""
+    CORRIDOR = "an approach corridor"
+    PASSAGE = "narrow passages"
+    WALLS = "the margin to walls"
+    ZONE = "speed zones"
+    PEOPLE = "the limit among people"
+    TEAMMATES = "unheard teammates"
+
+
 class VehicleState(msgspec.Struct, frozen=True, gc=False):
     """What a driver reports of its vehicle, as values of the topic ``vehicle``.
 
@@ -211,6 +223,7 @@ class Status:
     internal_error: str = ""  # the exception in a shipped system that stops it, or else the latest that it has survived
     law: LawStep | None = None  # None unless the mission's motion law, or a policy, drives the robot
     taken_out: tuple[str, ...] = ()  # lost robots that an operator has declared off the floor
+    speed_rule: SpeedRule = SpeedRule.NONE  # not in the status topic
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

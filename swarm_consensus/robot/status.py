@@ -6,7 +6,7 @@ import math
 
 import numpy as np
 
-from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput, search_area
+from swarm_consensus.robot.messages import MOVING, LifeState, SpeedRule, Status, TickInput, search_area
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.safety.reasons import Reason
@@ -55,6 +55,8 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         status.errand = _COMPUTER
     elif life.state is LifeState.IN_SWARM:
         _report_progress(status, robot)
+    if shield.filter.margin is not None or shield.filter.body is not None or shield.zones is not None:
+        status.speed_rule = _speed_rule(robot)
     if shield.filter.teammates is not None:
         _report_impasse(status, shield.filter.teammates, decision)
         _report_invisible(status, robot, shield.filter.teammates, decision)
@@ -72,6 +74,25 @@ def _report_vehicle(status: Status, robot: Parts, given: TickInput) -> None:
         status.altitude = pose.position[2]
         status.speed = math.hypot(*pose.odometry.velocity.tolist())
         status.heading = pose.heading
+
+
+def _speed_rule(robot: Parts) -> SpeedRule:
+    """Return the rule with the lowest speed limit."""
+    rules, zones = robot.shield.filter, robot.shield.zones
+    if rules.corridor.active is not None:
+        return SpeedRule.CORRIDOR
+    people, teammates = rules.perception.people, rules.teammates
+    found, lowest = SpeedRule.NONE, float(robot.config.roster[robot.config.index].speed)
+    for rule, limit in (
+        (SpeedRule.PASSAGE, rules.creep_speed),
+        (SpeedRule.WALLS, math.inf if rules.margin is None else rules.margin.speed),
+        (SpeedRule.ZONE, math.inf if zones is None else zones.speed),
+        (SpeedRule.PEOPLE, math.inf if people is None else people.speed),
+        (SpeedRule.TEAMMATES, math.inf if teammates is None else teammates.pace),
+    ):
+        if limit < lowest:
+            found, lowest = rule, limit
+    return found
 
 
 def _report_errand(status: Status, robot: Parts, decision: TickDecision) -> None:

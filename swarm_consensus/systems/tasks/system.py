@@ -49,26 +49,31 @@ class TasksSystem(System):
     def status_judges(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Any]:
         """Yield the evaluators that need no ground truth, and so also serve flight records."""
         from swarm_consensus.systems.tasks.deliveries.shift import ShiftJudge
+        from swarm_consensus.systems.tasks.deliveries.time_account import TimeAccountJudge
         from swarm_consensus.systems.tasks.evaluation.timeline import TimelineJudge
         from swarm_consensus.systems.tasks.surveys.evaluation.picture_judge import PictureJudge
 
         yield PictureJudge(scenario, [robot.model.dims == 3 for robot in robots])
         yield ShiftJudge(scenario, [robot.name for robot in robots])
+        yield TimeAccountJudge(scenario, robots)
         yield TimelineJudge(scenario, robots)
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
         from swarm_consensus.systems.tasks.deliveries.shift import sheets
+        from swarm_consensus.systems.tasks.deliveries.time_account import account_sheets
         from swarm_consensus.systems.tasks.surveys.evaluation.picture_judge import picture_sheets
 
-        return [*picture_sheets(metrics), *sheets(metrics)]
+        return [*picture_sheets(metrics), *sheets(metrics), *account_sheets(metrics)]
 
     def forecasts(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.tasks.board.validation import TaskValidator
+        from swarm_consensus.systems.tasks.deliveries.capacity import bottleneck
         from swarm_consensus.systems.tasks.surveys.forecast import forecasts
         from swarm_consensus.systems.tasks.surveys.kind import SURVEYS
 
         validator = TaskValidator(scenario)
-        return forecasts(validator.checks_of(SURVEYS), validator.parse)
+        yield from bottleneck(validator.site)
+        yield from forecasts(validator.checks_of(SURVEYS), validator.parse)
 
     def files(self, scenario: Scenario, series: Mapping[str, Any]) -> Mapping[str, str]:
         from swarm_consensus.systems.tasks.surveys.geotagging.picture_files import picture_files

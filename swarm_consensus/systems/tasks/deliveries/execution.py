@@ -22,6 +22,7 @@ from swarm_consensus.utilities.arrays import Array, Vector
 ACTION_S = 300.0  # without a result, after which an action counts as blocked
 RETRY_S = 30.0  # after an error of the station
 TRIES = 3  # robots that try an action, and attempts of an empty robot at a faulty station
+_STANDS = 0.05  # m/s
 
 
 class DeliveryExecution(Execution):
@@ -122,7 +123,7 @@ class DeliveryExecution(Execution):
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
         self.activity = "travelling"
         self.blocked = trip.obstacle or self._station_error * self.is_loaded
-        if not (trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.is_there):
+        if not self._is_at_stop(context):
             return
         if not self._stayed:
             self.milestones.note("arrived", self.progress, stop.name)
@@ -143,6 +144,15 @@ class DeliveryExecution(Execution):
             self._start_action(part)
         else:
             self.activity = "travelling"  # it comes to rest
+
+    def _is_at_stop(self, context: TickContext) -> bool:
+        """A stay begins once the robot stands. It goes on while the robot is there, as when wind moves a drone."""
+        trip = self._trip
+        if trip.outcome is TripOutcome.ARRIVED or trip.destination.has_pose:
+            return trip.outcome is TripOutcome.ARRIVED
+        speed = math.inf if context.odometry is None else math.hypot(*context.odometry.velocity.tolist())
+        stands = max(speed, math.hypot(*context.moves)) < _STANDS
+        return trip.is_there and (stands or self._stayed > 0 or not self._stop.stay_ms)
 
     def _start_action(self, part: Part) -> None:
         stop, load = self._stop, self._deck.state.load

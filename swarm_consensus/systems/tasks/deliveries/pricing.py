@@ -1,4 +1,4 @@
-"""Bids for tasks with stops: the price is the time to the next stop."""
+"""Bids for tasks with stops: the price is the time to the next stop, with the queues at zones on the way."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ from itertools import pairwise
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.reserve import DETOUR
+from swarm_consensus.systems.tasks.deliveries.queues import StationQueues
 from swarm_consensus.systems.tasks.interface.checks import TaskChecks
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
-from swarm_consensus.systems.tasks.interface.pricing import Pricing
+from swarm_consensus.systems.tasks.interface.pricing import Offer, Pricing, TaskForecast
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.model.task import UNLOAD, StoredTask, TaskStop
@@ -47,6 +48,9 @@ class DeliveryPricing(Pricing):
             return None
         return None if math.isfinite(spare) and self._energy(task, part.start, distance) > spare else distance
 
+    def forecasts(self, offers: Sequence[Offer], context: TickContext) -> list[TaskForecast]:
+        return StationQueues(self._worker, self._checks.site, context).forecasts(offers)
+
     def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:
         worker, part, here = self._worker, entry.parts[0], context.reference
         stops = self._checks.site.located(entry.task).stops[part.start :]
@@ -60,6 +64,8 @@ class DeliveryPricing(Pricing):
             return None
         planner = worker.robot.planner  # without lanes it searches backwards, so that one search serves all stops
         path = planner.guidance.distance(*((place, here) if planner.zones is None else (here, place)))
+        if planner.zones is not None and planner.zones.queues:
+            path += worker.speed * planner.zones.queueing(planner.guidance.way(here, place))
         cost = worker.cost(path if math.isfinite(path) else math.dist(place[:2], here[:2]), context.charge)
         is_available = self._is_available(entry, part, cost, context.tick)
         return Bid(entry.number, part.start, part.end, cost) if is_available else None

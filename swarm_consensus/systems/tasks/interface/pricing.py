@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from typing import NamedTuple
 
 import shapely
 
@@ -11,12 +13,28 @@ from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 
 
+class Offer(NamedTuple):
+    """A task that a robot could take."""
+
+    entry: OpenTask
+    begins: float  # s until the robot can begin
+
+
+class TaskForecast(NamedTuple):
+    queueing: float = 0.0  # s that this robot and others would lose in queues
+    duration: float = 0.0  # s from the beginning to the end, without those
+
+
 class Pricing(ABC):
-    """The bidder ranks all open tasks by `distance`, and asks for a `bid` only for the best few."""
+    """The bidder ranks all open tasks by `distance` and `forecasts`, and asks for a `bid` only for the best few."""
 
     def distance(self, entry: OpenTask, context: TickContext, spare: float) -> float | None:
         """Estimate the way to a task quickly, m; None if it is not worth a bid. The robot may use `spare` energy, J."""
         return 0.0
+
+    def forecasts(self, offers: Sequence[Offer], context: TickContext) -> list[TaskForecast]:
+        """Estimate quickly how each task would go."""
+        return [TaskForecast()] * len(offers)
 
     @abstractmethod
     def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:

@@ -58,7 +58,7 @@ class OpenTask(msgspec.Struct, array_like=True):
     number: int  # unique in this log
     task: StoredTask
     parts: list[Part]
-    ended_before: int  # tasks that had ended at its submission: a measure of age that needs no clock
+    ended_before: int  # tasks that had ended at its submission; unused, but stored snapshots have it in this place
     why: str = ""  # a part has failed
     content: bytes = b""  # the digest of the task as it was submitted
     gaps: list[SurveyGap] = []  # of a survey, that could not be flown

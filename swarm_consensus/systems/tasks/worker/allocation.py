@@ -1,4 +1,4 @@
-"""One robot's bids: it ranks the open tasks by priority, then by the time to reach them, and by its battery.
+"""One robot's bids: the best of the open tasks by `ranking`, with a price that also counts its battery.
 
 Every robot decides for itself, and the order of the log settles conflicts. The work per round is one pass over the open
 tasks, and path lengths for the best few. Each kind of task sets its own prices.
@@ -16,13 +16,14 @@ from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.kinds import KINDS_OF_TASK, kind_of
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
+from swarm_consensus.systems.tasks.interface.pricing import Offer, TaskForecast
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask
+from swarm_consensus.systems.tasks.worker.ranking import TaskRank, TaskRanking
 from swarm_consensus.utilities.work import Work
 
 CANDIDATES = 8  # tasks for which a round computes the path
 BIDS = 4  # in one update
-AGEING_S = 0.1  # by which a task gains on newer ones each time that another ends, so that none waits for ever
 
 
 class Bidder:
@@ -36,6 +37,7 @@ class Bidder:
         """Forget the task numbers of a log that was set aside."""
         self._own.begin_anew()
         self._pricing = {kind: kind.pricing(self._own, self._validator.checks_of(kind)) for kind in KINDS_OF_TASK}
+        self._ranking = TaskRanking(self._own, max(len(self._validator.site.workers), 1))
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
         self._check: Work[None] | None = None  # of one task that needs a preparation
 
@@ -59,26 +61,31 @@ class Bidder:
         if len(self._can_do) > 2 * len(board.open):
             self._can_do = {number: each for number, each in self._can_do.items() if number in board.open}
         candidates = self._candidates(context, spare)
-        if not all(map(self.is_checked, candidates)):
+        if not all(self.is_checked(offer.entry) for _, offer in candidates):
             return None
-        found: list[tuple[int, float, int, Bid]] = []
-        for entry in candidates:
+        found: list[tuple[TaskRank, Bid]] = []
+        for rank, (entry, estimate) in candidates:
             if planner.zones is not None and not planner.pay_for_goal() and found:  # each goal needs a search
                 break
             bid = self._pricing[kind_of(entry.task)].bid(entry, context) if self._can_do[entry.number] else None
             if bid is not None:
-                found.append((-entry.task.priority, bid.cost / 10.0 + AGEING_S * entry.ended_before, entry.number, bid))
+                found.append((rank._replace(lost=rank.lost - estimate + bid.cost / 10.0), bid))
         self._own.seen = board.submitted
-        return tuple([bid for *_, bid in sorted(found)[:BIDS]])
+        return tuple([bid for _, bid in sorted(found)[:BIDS]])
 
-    def _candidates(self, context: TickContext, spare: float) -> list[OpenTask]:
+    def _candidates(self, context: TickContext, spare: float) -> list[tuple[TaskRank, Offer]]:
         """Return the best few open tasks by a quick estimate."""
-        ranked, speed = [], self._own.speed
-        for entry in self._board.open.values():
-            distance = self._pricing[kind_of(entry.task)].distance(entry, context, spare)
-            if distance is not None and self._suits(entry):
-                ranked.append((-entry.task.priority, distance / speed + AGEING_S * entry.ended_before, entry.number))
-        return [self._board.open[number] for *_, number in heapq.nsmallest(CANDIDATES, ranked)]
+        offers: list[Offer] = []
+        forecasts: list[TaskForecast] = []
+        for kind, pricing in self._pricing.items():
+            entries = [entry for entry in self._board.open.values() if kind_of(entry.task) is kind]
+            distances = [(entry, pricing.distance(entry, context, spare)) for entry in entries]
+            found = [Offer(e, way / self._own.speed) for e, way in distances if way is not None and self._suits(e)]
+            offers += found
+            forecasts += pricing.forecasts(found, context) if found else []
+        return heapq.nsmallest(
+            CANDIDATES, zip(self._ranking.ranks(offers, forecasts, context.tick), offers, strict=True)
+        )
 
     def is_checked(self, entry: OpenTask) -> bool:
         """Go on checking a task against the map, which may take some ticks; return whether that has ended."""
