@@ -23,6 +23,7 @@ _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the 
 _FACING: Final = 0.25  # rad from its direction, at which it asks to enter
 _CREEP: Final = 0.015  # m by which it aims beyond the pose, so that it gets there in finite time
 _STUCK_S: Final = 2.0  # without progress, after which it is as far in as it can get
+_SMOOTHING_S: Final = 0.3  # time constant of the position along the corridor
 _HANDOVER: Final = 0.08  # m beyond the entrance, at which a user's docking controller takes over
 _LOOKAHEAD: Final = 0.15  # m, least distance over which a lateral error is corrected
 _TIME_CONSTANTS: Final = 3.0  # look-ahead distances in a corridor, after which 5 % of that error remain
@@ -43,6 +44,7 @@ class Docking:
         self._backs_out = False
         self._turned = math.pi * corridor.backwards  # rad, from the way in to its heading
         self._must_look = corridor.backwards and not _sees_behind(config)  # at the floor over which it will reverse
+        self._ahead = -math.inf  # m beyond the pose, smoothed
         self.remaining = math.inf  # m
         self.awaits_controller = False
 
@@ -108,12 +110,20 @@ class Docking:
         vehicle, angle = self._config.vehicle, _course_error(self._config, self._corridor, pose, 1.0, self._turned)
         self._watch.elapse(self._config.period)
         self._watch.approach(abs(angle) - ahead)
-        coasting = math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
+        ahead, coasting = self._smoothed(pose, ahead), math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
         if ahead + coasting > 0.0 or self._watch.idle > _STUCK_S:
             angles = self._corridor.docked_heading, self._destination.within_angle
             self._stopping = Positioning(self._config, math.inf, *angles, is_close=True)
         distance = _CREEP - ahead - coasting
         return commanded(self._steering.command(-distance if self._turned else distance, angle, SPEED), pose.heading)
+
+    def _smoothed(self, pose: VehiclePose, ahead: float) -> float:
+        """Filter the position along the corridor, m. One noisy sample beyond the pose would end the drive."""
+        heading, period = self._corridor.heading, self._config.period
+        predicted = self._ahead + period * (pose.velocity[0] * math.cos(heading) + pose.velocity[1] * math.sin(heading))
+        is_continuous = abs(ahead - predicted) < _LINED_UP
+        self._ahead = predicted + min(period / _SMOOTHING_S, 1.0) * (ahead - predicted) if is_continuous else ahead
+        return self._ahead
 
 
 def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) -> Override:
