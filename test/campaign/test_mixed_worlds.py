@@ -26,18 +26,7 @@ class KnownFaultError(Exception):
 
 
 # Faults of the product, by seed. The test of such a seed fails once the fault is repaired, until its entry is removed.
-KNOWN_FAULTS = {
-    35: KnownFault(
-        "not done: delivery",
-        "A link to a grounded drone holds rovers back in a station's corridor. They back out and try again for a "
-        "minute each, instead of claiming a territory, so the delivery ends too late.",
-    ),
-    44: KnownFault(
-        "not done: delivery",
-        "A rover stands between a door and a closed dock, which its planner does not avoid. It waits for the next "
-        "robot, which it blocks in the door.",
-    ),
-}
+KNOWN_FAULTS: dict[int, KnownFault] = {}
 UNHEARD_RETIREMENT = KnownFault(
     "retired without a quorum",
     "A robot that is retired while no other hears it still counts for the quorum. The others stand, although they "
