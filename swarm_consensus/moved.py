@@ -23,7 +23,7 @@ _UTILITIES = "arrays block_file cdr datagram geodesy installed plugins receipts 
 MOVED = {
     "nodes": "ros",
     "nodes.orders": "ros.robot.robot_parameters",
-    "run.disks": "simulation.disks",
+    "run.disks": "scenario.disks",
     "simulation.scenario": "scenario",
     "simulation.reading": "scenario.reading",
     "simulation.placement": "scenario.placement",

@@ -13,7 +13,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.run.run_record import Run
-from swarm_consensus.simulation.disks import Disks
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 
 __all__ = ["Drive", "Run", "make_world", "resolve", "run", "show"]

@@ -41,9 +41,9 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run_record import RunRecord
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.maps.occupancy import read_cells
 from swarm_consensus.scenario.maps.outlines import polygons_of, without_holes
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.utilities.arrays import Array
 
 SIDE, WALL, DOOR = 20.0, 0.2, 1.4  # m, of a generated floor

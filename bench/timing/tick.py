@@ -19,8 +19,8 @@ from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.scenario import Control, Mission, Obstacle, Radio, Robot, Scenario, Security, Vehicle
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.disks import Disks
 
 TICKS = 3000
 REPORTED = 10  # ticks between status reports, as over ROS

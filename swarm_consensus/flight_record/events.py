@@ -22,7 +22,7 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.messages import Goal, Status, TickInput, VelocityCommand
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.safety.config import Peer
-from swarm_consensus.scenario.checks.robots import MOST_ROBOTS
+from swarm_consensus.scenario.roster import MOST_ROBOTS
 
 KIND, VERSION, SUFFIX = "flight record", 1, ".flight"
 Natural: TypeAlias = Annotated[int, Meta(ge=0)]

@@ -29,12 +29,12 @@ from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import PlacedRobot, place, require_starts
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse, with_built_in_keys
 from swarm_consensus.scenario.reading.refit import with_duration, with_robots, with_vehicle
 from swarm_consensus.scenario.syntax.text import write
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World

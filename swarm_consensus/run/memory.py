@@ -16,7 +16,7 @@ from swarm_consensus.robot.messages import ExternalInput, TickInput, TickOutput
 from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.simulation.disks import Disks
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 
 

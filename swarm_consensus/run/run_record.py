@@ -26,12 +26,12 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array

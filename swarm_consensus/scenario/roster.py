@@ -6,6 +6,8 @@ from collections.abc import Sequence
 
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 
+MOST_ROBOTS = 256  # a frame has one byte for the robot index
+
 
 def names_of(entry: Robot) -> list[str]:
     """Return the robot names of one entry of ``robots``: its name, or group_1, group_2, ..."""

@@ -16,8 +16,8 @@ from swarm_consensus.robot.messages import Status, TickInput, TickOutput
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.dead_spots import access_points_of
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import PlacedRobot, with_computers
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.script import ScriptedAction, script_of
 from swarm_consensus.utilities.arrays import Array
 

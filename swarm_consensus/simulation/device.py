@@ -39,13 +39,16 @@ class Device:
     """Base class of devices; override what you need. Each tick calls `sense`, `speak`, `answer`, then `listen`."""
 
     alters = False  # it modifies robots' frames, so it runs before devices that add packets
-    serves_computers = False  # in `speak` and `listen`, the lists go on with those of ``agreement.computers``
     antennas: Array = np.zeros((0, 3))  # (k, 3) m, positions of its radios on the robots' channel
     power: Array | None = None  # (n,) W, that it supplies to each robot's battery in this tick
 
     def sense(self, position: Array) -> Array | None:
         """Return each robot's sensor readings, (n, k), given the true positions, (n, 3) m; None if it is no sensor."""
         return None
+
+    def serves_computers(self) -> bool:
+        """Return whether the lists of `speak` and `listen` go on with those of ``agreement.computers``."""
+        return False
 
     def solids(self) -> Sequence[Sequence[Sequence[float]]]:
         """Return the polygons of its parts that scanners see in this tick, each a list of corners [x, y], m."""

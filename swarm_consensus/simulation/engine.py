@@ -327,7 +327,8 @@ class Engine:
         received, self._asked = received[: len(self.robots)], received[len(self.robots) :]
         at_computers = self._asked[: len(self.computers)]
         for device in self.devices:
-            device.speak(self._now, received + at_computers if at_computers and device.serves_computers else received)
+            is_wired = at_computers and device.serves_computers()
+            device.speak(self._now, received + at_computers if is_wired else received)
         self.computers.begin(self.tick, at_computers)
         for robot in self._channel.cut:
             received[robot] = []
@@ -391,7 +392,7 @@ class Engine:
         replies = self._surroundings.answer(self._asked[len(wired) :])
         self._channel.send(self.time, [*frames, *wired, *replies], positions, self._powered_radios)
         for device in self.devices:
-            device.listen(self._now, frames + wired if wired and device.serves_computers else frames)
+            device.listen(self._now, frames + wired if wired and device.serves_computers() else frames)
         flown = commands if self._drones is None else self._drones.steer(self.tick, responses, commands)
         self._permit_touchdowns(responses)
         self._record(responses, frames, commands)

@@ -26,10 +26,10 @@ from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.station.queries import QueryNode
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.refit import with_duration
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord

@@ -29,10 +29,10 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.identities import secrets_of
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.systems.external.component import ExternalControl
 from swarm_consensus.utilities.block_file import BlockReader, BlockWriter
 from swarm_consensus.utilities.plugins import file_digest

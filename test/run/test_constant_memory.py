@@ -18,7 +18,7 @@ from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run_record import RunRecord
-from swarm_consensus.simulation.disks import Disks
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.simulation.record import TickRecord
 
 BATCH = 40  # ticks

@@ -31,8 +31,8 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.safety.territory import CORNERS, ClaimStage, Territory, rings_of
 from swarm_consensus.safety.territory_table import TerritoryTable
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import distances, place
-from swarm_consensus.simulation.disks import Disks
 
 RANGE, APART_S = 4.0, 45.0
 STARTS = {"a": [1.2, 0], "b": [-1.2, 0], "c": [0, 1.5]}

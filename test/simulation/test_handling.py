@@ -20,8 +20,8 @@ from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import as_placed
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine, PowerEvent
 
 ANYWHERE = {"starts": "anywhere", "rate_hz": 10, "lost_after_s": 2, "absent_after_s": 2}

@@ -18,9 +18,9 @@ from swarm_consensus.robot.messages import Odometry, Status
 from swarm_consensus.robot.sortie.arming import Arming
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord

@@ -22,10 +22,10 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.refit import with_duration
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.decisions.ballots import read_decisions

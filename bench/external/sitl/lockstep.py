@@ -31,11 +31,11 @@ from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.syntax.text import write
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import Contact, Truth

@@ -6,11 +6,13 @@ import re
 import shlex
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.network.link_settings import BROADCAST, DESCRIPTIONS, MULTICAST, launch_values, read_link
-from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.roster import computer_names, robot_names
+
+if TYPE_CHECKING:
+    from swarm_consensus.scenario import Scenario
 
 HOME = "mission"  # name of the folder in the user's home directory on the robot
 SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # the workspace that docs/ros.md builds
@@ -96,6 +98,8 @@ def startings(scenario: Scenario, how: Starting) -> dict[str, tuple[Starting, in
 
     A computer gets no launch argument that concerns a vehicle, and has the number 0.
     """
+    from swarm_consensus.scenario.roster import computer_names, robot_names  # noqa: PLC0415 - not for swarm --help
+
     robots = {name: (how, number) for number, name in enumerate(robot_names(scenario), 1)}
     kept = tuple(each for each in how.arguments if each.partition(":=")[0] in _WITHOUT_VEHICLE)
     return robots | dict.fromkeys(computer_names(scenario), (replace(how, arguments=kept), 0))

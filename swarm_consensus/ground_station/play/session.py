@@ -28,11 +28,11 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import LARGEST, Expect, Scenario, Security
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, verifier_of
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.simulation.device import Device, Now
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.systems.operators.public import Operator, OperatorStation, desk

@@ -25,7 +25,7 @@ from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.processes import PARENT, become_subreaper
 from swarm_consensus.ros.sim.process_manager import ProcessManager
-from swarm_consensus.simulation.disks import wipe_folder
+from swarm_consensus.scenario.disks import wipe_folder
 
 GRACE_S = 3.0  # s, between SIGTERM and SIGKILL, for all children together
 _FORK_SERVER = (sys.executable, "-m", "swarm_consensus.ros.sim.fork_server")

@@ -37,10 +37,10 @@ from swarm_consensus.ros.robot import robot_node
 from swarm_consensus.ros.robot.robot_parameters import Pace, RobotParameters, load_agent, read_scenario
 from swarm_consensus.ros.sim.simulated_robot import simulated_node
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.robots import MOST_ROBOTS
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.disks import Disks
+from swarm_consensus.scenario.roster import MOST_ROBOTS
 
 LONGEST = 65536  # bytes, maximum size of a request
 

@@ -14,7 +14,7 @@ from swarm_consensus.run.options import Pace, Processes
 from swarm_consensus.utilities.installed import outdated_rclpy
 
 if TYPE_CHECKING:
-    from swarm_consensus.simulation.disks import Disks
+    from swarm_consensus.scenario.disks import Disks
     from swarm_consensus.simulation.engine import Engine
 
 _LOG = logging.getLogger(__name__)
@@ -78,8 +78,8 @@ def run_dds(
     # Imported late, so that a caller of `check_ros` alone, such as a halt command, starts quickly.
     from swarm_consensus.robot.agent import Agent  # noqa: PLC0415
     from swarm_consensus.ros.sim.children import Children  # noqa: PLC0415
+    from swarm_consensus.scenario.disks import Disks  # noqa: PLC0415
     from swarm_consensus.scenario.systems import brings_code  # noqa: PLC0415
-    from swarm_consensus.simulation.disks import Disks  # noqa: PLC0415
 
     scenario = simulation.scenario
     takes_inputs = (

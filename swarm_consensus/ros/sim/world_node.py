@@ -32,8 +32,8 @@ from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.run.experiment import execute, resolve, show
 from swarm_consensus.run.options import Options, Pace, Physics, usual_physics
 from swarm_consensus.run.terminal import terminal
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.reading.find import find_world
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 
 _TRIES, _PAUSE_S = 20, 0.25  # for copying the storage of robots that are shutting down

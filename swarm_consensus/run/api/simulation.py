@@ -39,7 +39,7 @@ from swarm_consensus.run.journal import InputJournal, Replayable, entries
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.run_record import Run, RunRecord
-from swarm_consensus.simulation.disks import Disks
+from swarm_consensus.scenario.disks import Disks
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

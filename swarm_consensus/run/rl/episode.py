@@ -30,8 +30,8 @@ from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import blocking
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.utilities.arrays import Array, Vector, length
 

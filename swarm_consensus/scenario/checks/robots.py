@@ -13,9 +13,8 @@ from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
-from swarm_consensus.scenario.roster import names_of
+from swarm_consensus.scenario.roster import MOST_ROBOTS, names_of
 
-MOST_ROBOTS = 256  # a frame has one byte for the robot index
 LONGEST_NAME = 64  # characters; it starts every topic name, and those are limited to 255
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*")
 LIKELY = 3.0  # standard deviations of noise that the tracking bound has to cover

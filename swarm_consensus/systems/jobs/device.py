@@ -34,8 +34,6 @@ class JobExecutor(Device):
     `verifier` verifies frames and `voice` signs replies. Each request and reply is lost with probability `loss`.
     """
 
-    serves_computers = True  # the leader of the log makes the attempts
-
     def __init__(self, verifier: FrameVerifier, rng: np.random.Generator, loss: float, voice: Voice = plain) -> None:
         self.executor = Executor()
         self._verifier = verifier
@@ -44,6 +42,10 @@ class JobExecutor(Device):
         self._voice = voice
         self._answers: list[JobRuling] = []  # for the next tick
         self._effects: tuple[Effect, ...] = ()  # of this tick
+
+    def serves_computers(self) -> bool:
+        """The leader of the log makes the attempts."""
+        return True
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
         """Deliver the replies to the previous tick's requests."""

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.scenario import Fault, Scenario
-from swarm_consensus.scenario.checks.robots import MOST_ROBOTS, namespace_problems
+from swarm_consensus.scenario.checks.robots import namespace_problems
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.roster import group_of, is_located, robot_names
+from swarm_consensus.scenario.roster import MOST_ROBOTS, group_of, is_located, robot_names
 from swarm_consensus.systems.shared_log.schema import Agreement
 
 _GIVEN = "agreement.computers is given, but"

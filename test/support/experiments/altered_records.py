@@ -20,7 +20,7 @@ from swarm_consensus.robot.failures import INTERNAL_ERROR
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.simulation.disks import Disks
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.systems.operators import order_syntax as syntax
 from swarm_consensus.systems.operators.roles import Order, Ruling
 from swarm_consensus.systems.shared_log.component import LogComponent

@@ -29,8 +29,8 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.scenario.disks import Disks, wipe_folder
 from swarm_consensus.scenario.identities import open_secrets
-from swarm_consensus.simulation.disks import Disks, wipe_folder
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.charging.device import DockView
 from swarm_consensus.systems.jobs.device import Effect

@@ -22,9 +22,9 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.simulation.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table, read_jobs

@@ -12,7 +12,7 @@ from swarm_consensus.systems.charging.reserve import DETOUR
 from swarm_consensus.systems.tasks.deliveries.queues import StationQueues
 from swarm_consensus.systems.tasks.interface.checks import TaskChecks
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
-from swarm_consensus.systems.tasks.interface.pricing import Offer, Pricing, TaskForecast
+from swarm_consensus.systems.tasks.interface.pricing import Pricing, TaskForecast, TaskOffer
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.model.task import UNLOAD, StoredTask, TaskStop
@@ -48,7 +48,7 @@ class DeliveryPricing(Pricing):
             return None
         return None if math.isfinite(spare) and self._energy(task, part.start, distance) > spare else distance
 
-    def forecasts(self, offers: Sequence[Offer], context: TickContext) -> list[TaskForecast]:
+    def forecasts(self, offers: Sequence[TaskOffer], context: TickContext) -> list[TaskForecast]:
         return StationQueues(self._worker, self._checks.site, context).forecasts(offers)
 
     def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:

@@ -11,7 +11,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.corridor import SPEED
 from swarm_consensus.systems.charging.reserve import DETOUR
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
-from swarm_consensus.systems.tasks.interface.pricing import Offer, TaskForecast
+from swarm_consensus.systems.tasks.interface.pricing import TaskForecast, TaskOffer
 from swarm_consensus.systems.tasks.interface.site import TaskSite
 from swarm_consensus.systems.tasks.model.task import TaskStop
 
@@ -49,7 +49,7 @@ class StationQueues:
             for visit in visits:
                 self._arrivals[visit.station].append((begins + visit.after, visit.lasts))
 
-    def forecasts(self, offers: Sequence[Offer]) -> list[TaskForecast]:
+    def forecasts(self, offers: Sequence[TaskOffer]) -> list[TaskForecast]:
         """A bid counts only if the better ones have gone to other robots, so it queues behind those at its station."""
         visits = [self._visits_of(entry.task.stops[entry.parts[0].start :]) for entry, _ in offers]
         queueing = [self._queueing(each, DETOUR * begins) for each, (_, begins) in zip(visits, offers, strict=True)]

@@ -13,7 +13,7 @@ from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 
 
-class Offer(NamedTuple):
+class TaskOffer(NamedTuple):
     """A task that a robot could take."""
 
     entry: OpenTask
@@ -32,7 +32,7 @@ class Pricing(ABC):
         """Estimate the way to a task quickly, m; None if it is not worth a bid. The robot may use `spare` energy, J."""
         return 0.0
 
-    def forecasts(self, offers: Sequence[Offer], context: TickContext) -> list[TaskForecast]:
+    def forecasts(self, offers: Sequence[TaskOffer], context: TickContext) -> list[TaskForecast]:
         """Estimate quickly how each task would go."""
         return [TaskForecast()] * len(offers)
 

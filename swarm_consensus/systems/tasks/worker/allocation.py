@@ -16,7 +16,7 @@ from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.kinds import KINDS_OF_TASK, kind_of
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
-from swarm_consensus.systems.tasks.interface.pricing import Offer, TaskForecast
+from swarm_consensus.systems.tasks.interface.pricing import TaskForecast, TaskOffer
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask
 from swarm_consensus.systems.tasks.worker.ranking import TaskRank, TaskRanking
@@ -73,14 +73,14 @@ class Bidder:
         self._own.seen = board.submitted
         return tuple([bid for _, bid in sorted(found)[:BIDS]])
 
-    def _candidates(self, context: TickContext, spare: float) -> list[tuple[TaskRank, Offer]]:
+    def _candidates(self, context: TickContext, spare: float) -> list[tuple[TaskRank, TaskOffer]]:
         """Return the best few open tasks by a quick estimate."""
-        offers: list[Offer] = []
+        offers: list[TaskOffer] = []
         forecasts: list[TaskForecast] = []
         for kind, pricing in self._pricing.items():
             entries = [entry for entry in self._board.open.values() if kind_of(entry.task) is kind]
             distances = [(entry, pricing.distance(entry, context, spare)) for entry in entries]
-            found = [Offer(e, way / self._own.speed) for e, way in distances if way is not None and self._suits(e)]
+            found = [TaskOffer(e, way / self._own.speed) for e, way in distances if way is not None and self._suits(e)]
             offers += found
             forecasts += pricing.forecasts(found, context) if found else []
         return heapq.nsmallest(

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
-from swarm_consensus.systems.tasks.interface.pricing import Offer, TaskForecast
+from swarm_consensus.systems.tasks.interface.pricing import TaskForecast, TaskOffer
 from swarm_consensus.systems.tasks.model.parts import OpenTask
 
 # Seconds that the oldest task gains per second for which it is passed over. The detours for such tasks therefore cost a
@@ -32,7 +32,7 @@ class TaskRanking:
         self._rate = own.robot.config.rate
         self._oldest_since: dict[int, int] = {}  # by number: the tick at which the robot first found no older task
 
-    def ranks(self, offers: Sequence[Offer], forecasts: Sequence[TaskForecast], tick: int) -> list[TaskRank]:
+    def ranks(self, offers: Sequence[TaskOffer], forecasts: Sequence[TaskForecast], tick: int) -> list[TaskRank]:
         """Return the rank of each offer."""
         urgency, gains = self._urgency(offers, forecasts, tick), self._gains(offers, tick)
         return [
@@ -45,7 +45,7 @@ class TaskRanking:
             for (entry, begins), forecast in zip(offers, forecasts, strict=True)
         ]
 
-    def _gains(self, offers: Sequence[Offer], tick: int) -> dict[int, float]:
+    def _gains(self, offers: Sequence[TaskOffer], tick: int) -> dict[int, float]:
         """Return the gain of the oldest free task of the highest priority, s, by its number."""
         free = [(-entry.task.priority, entry.number) for entry, _ in offers if not entry.parts[0].robot]
         if not free:
@@ -55,7 +55,7 @@ class TaskRanking:
         self._oldest_since = {oldest: tick} | known
         return {oldest: AGEING * (tick - self._oldest_since[oldest]) / self._rate}
 
-    def _urgency(self, offers: Sequence[Offer], forecasts: Sequence[TaskForecast], tick: int) -> dict[int, float]:
+    def _urgency(self, offers: Sequence[TaskOffer], forecasts: Sequence[TaskForecast], tick: int) -> dict[int, float]:
         """Return that of the tasks that are late or at risk, by number.
 
         A deadline is at risk if it would be missed after one more of the longest tasks, even by a fleet that then

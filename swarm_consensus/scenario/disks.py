@@ -18,8 +18,8 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.identity import Secrets, Trust
-from swarm_consensus.scenario.checks.robots import MOST_ROBOTS
 from swarm_consensus.scenario.identities import simulated_secrets
+from swarm_consensus.scenario.roster import MOST_ROBOTS
 
 
 def wipe_folder(folder: Path, name: str) -> None:
