@@ -45,7 +45,7 @@ from swarm_consensus.systems.tasks.model.texts import at, printable
 
 
 class TaskRow(msgspec.Struct, frozen=True):
-    """One task. Of one that has ended, the log retains neither the kind nor the area."""
+    """One task. One that has ended has no kind, priority, stops, area or data here; its state at a gateway has more."""
 
     name: str
     # submitting, refused: only in `Simulation.tasks`, for a task that is not in the log
@@ -60,7 +60,7 @@ class TaskRow(msgspec.Struct, frozen=True):
     robot: str = ""  # that finished it, made the find, or has its load
     place_m: tuple[float, float] | None = None  # of the find or the load
     reason: str = ""
-    data: dict[str, Any] = {}
+    data: dict[str, Any] = {}  # of an open task
     due_s: int | None = None  # after its submission
     left_s: int | None = None  # until then, from now or from its ending; negative if it is late
 
@@ -73,7 +73,7 @@ def rows(board: TaskBoard, rate: int = 0, now: float | None = None) -> list[Task
     found = [(row_of(entry), entry.course()) for entry in board.open.values()]
     for each in reversed(board.outcomes):
         course = board.courses.get(each.number, TaskCourse())
-        row = _with_course(TaskRow(each.name, each.ending, share_done=float(each.ending == "done")), course)
+        row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"), due_s=course.due_s or None)
         found.append((_explained(row, each.robot, each.place, each.why), course))
     return [
         _timed(row, course, rate, board.now / rate if now is None else now) if rate else row for row, course in found
@@ -85,14 +85,10 @@ def row_of(entry: OpenTask) -> TaskRow:
     owners = tuple([each.robot for each in entry.parts if each.robot])
     kind = kind_of(task)
     label, (outline, *holes) = kind.label(task), kind.outline(task)
-    row = TaskRow(task.name, entry.state, label, 0, owners, share_done(entry), polygon_m=outline, holes_m=holes)
-    row = _with_course(row, entry.course())
+    stops = list(map(spec_of, task.stops))
+    row = TaskRow(task.name, entry.state, label, task.priority, owners, share_done(entry), stops, outline, holes)
+    row = msgspec.structs.replace(row, data=read_data(task.data), due_s=task.due_s or None)
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
-
-
-def _with_course(row: TaskRow, course: TaskCourse) -> TaskRow:
-    stops, data = list(map(spec_of, course.stops)), read_data(course.data)
-    return msgspec.structs.replace(row, priority=course.priority, stops=stops, data=data, due_s=course.due_s or None)
 
 
 def _timed(row: TaskRow, course: TaskCourse, rate: int, now: float) -> TaskRow:

@@ -154,6 +154,8 @@ def test_a_snapshot_keeps_the_courses_of_the_latest_outcomes_and_an_older_one_op
         board.apply(0, pack(Submit((replace(task(str(number)), data='{"a":1}', due_s=2),), tick=50 * number)))
         board.apply(0, pack(Cancel(str(number), 50 * number + 35)))  # 1.5 s late at 10 Hz
     again = board_from(board.snapshot())
-    assert (len(again.courses), rows(again, 10)[0].data, rows(again, 10, 1e6)[0].left_s) == (KEPT, {"a": 1}, -2)
+    newest = again.courses[again.outcomes[-1].number]
+    assert (len(again.courses), newest.data, rows(again, 10, 1e6)[0].left_s) == (KEPT, '{"a":1}', -2)
+    assert rows(again)[0].data == {}  # as released programs expect of a task that has ended
     older = board_from(msgspec.msgpack.encode(msgspec.msgpack.decode(board.snapshot(), strict=False)[:-1]))
     assert (rows(older, 10)[0].state, rows(older, 10)[0].left_s) == ("cancelled", None)
