@@ -64,6 +64,14 @@ class StraightPassages:
         allowed = shapely.union_all([self.roomy, *self.bands]).buffer(radius, quad_segs=ROUND)
         return self._floor.difference(shapely.simplify(allowed, 0.005))
 
+    @property
+    def has_shortcut(self) -> bool:
+        """Whether a passage joins two places between which the rover also has a way without one."""
+        rooms = shapely.get_parts(self.roomy)
+        band, room = shapely.STRtree(rooms).query(np.array(self.bands, dtype=object), "intersects")
+        ends = shapely.intersection(np.array(self.bands, dtype=object)[band], rooms[room])
+        return bool((shapely.get_num_geometries(ends) > 1).any())
+
     def _ways(self, neck: complex, direction: complex) -> list[complex]:
         """Return the directions to try. In an aisle with ragged sides, the best leads to a distant neck."""
         offsets = self._necks - neck

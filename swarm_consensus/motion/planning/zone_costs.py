@@ -1,4 +1,7 @@
-"""What zones add to the cost of a path. A cost is the distance that the robot covers in that time at full speed, m."""
+"""What zones and narrow passages add to the cost of a path.
+
+A cost is the distance that the robot covers in that time at full speed, m.
+"""
 
 from __future__ import annotations
 
@@ -55,6 +58,13 @@ class Regions:
         return np.maximum(total, 0.0).reshape(len(steps), count)
 
 
+class SlowArea(NamedTuple):
+    """A part of the floor that is slow without being a zone."""
+
+    shape: shapely.Geometry
+    extra: float  # cost per metre, beyond 1
+
+
 class ZoneSpot(NamedTuple):
     """What applies at one point."""
 
@@ -72,9 +82,12 @@ class ZoneLayout:
         By zone: where the robot's centre counts as inside.
     regions
         These, then the lanes themselves, and then the part of the site in which each speed limit is the lowest.
+        The `slow` areas come last. They lie between walls, so paths need not bend on their outlines.
     """
 
-    def __init__(self, zones: tuple[Zone, ...], speed: float, clearance: float) -> None:
+    def __init__(
+        self, zones: tuple[Zone, ...], speed: float, clearance: float, slow: tuple[SlowArea, ...] = ()
+    ) -> None:
         self.zones = zones
         self.clearance = clearance
         self.polygons = [shapely.Polygon(zone.corners) for zone in zones]
@@ -92,8 +105,8 @@ class ZoneLayout:
             shapes.append(area.difference(slower))
             extras.append(speed / (CRUISE * limit) - 1.0)
             slower = slower.union(area)
-        self.regions = Regions(shapes)
-        self._extras = np.array(extras)
+        self.regions = Regions([*shapes, *[area.shape for area in slow]])
+        self._extras = np.array([*extras, *[area.extra for area in slow]])
         self.spot = lru_cache(maxsize=2**16)(self._spot)
 
     def _extra(self, avoided: frozenset[int]) -> Array:

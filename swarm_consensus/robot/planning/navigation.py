@@ -21,7 +21,7 @@ from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.motion.planning.budget import PER_TICK, Budget, resume
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
-from swarm_consensus.motion.planning.passage import planning_walls
+from swarm_consensus.motion.planning.passage import planning_walls, slow_passages
 from swarm_consensus.motion.planning.path_guide import PathGuide, forwarding
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.planning.robot_planners import RobotPlanners
@@ -171,9 +171,9 @@ class PathPlanner:
         self._config = config
         self.clearance = clearance
         self.budget = Budget(PER_TICK)  # of all searches of this robot
-        speed, kept = config.roster[config.index].speed, zone_clearance(config.vehicle)
+        speed, kept, slow = config.roster[config.index].speed, zone_clearance(config.vehicle), slow_passages(config)
         self._planners = RobotPlanners(
-            self.budget, ZoneTraffic(layout_of(config.zones, speed, kept)) if config.zones else None
+            self.budget, ZoneTraffic(layout_of(config.zones, speed, kept, slow)) if config.zones or slow else None
         )
         self._dims = config.vehicle.dims
         self._walls = planning_walls(config)
@@ -197,7 +197,7 @@ class PathPlanner:
 
     @property
     def zones(self) -> ZoneTraffic | None:
-        """The state of the zones; None in a world without any."""
+        """The state of the zones; None in a world without zones or `slow_passages`."""
         return self._planners.zones
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
