@@ -11,6 +11,7 @@ import math
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any
 
@@ -29,7 +30,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import is_present, is_temporary
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.simulation.physics.world import Truth
-from swarm_consensus.simulation.rays import Fan, Outlines
+from swarm_consensus.simulation.rays import Fan, Indices, Outlines, Points
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader
@@ -50,7 +51,7 @@ class Scene:
         self._crowd = Crowd(scenario.pedestrians) if scenario.pedestrians else None
         self._radii = np.array([robot.model.radius for robot in robots])
         self._footprints = {row: robot.model.footprint for row, robot in enumerate(robots) if robot.model.footprint}
-        self._corners: dict[int, Any] = {}  # of these robots
+        self._sides: dict[int, tuple[Points, Points]] = {}  # of these robots: the starts and the ends
         self._centres, self._altitudes = np.zeros(0, dtype=complex), np.zeros(0)
         self._parts: list[Any] = []  # polygons of devices
         self._part_outlines: Outlines | None = None
@@ -64,7 +65,8 @@ class Scene:
         """Move to a time, s, and to the robots' poses at that time."""
         position = truth.position
         for row, footprint in self._footprints.items():
-            self._corners[row] = corners_at(footprint, complex(*position[row, :2]), heading_of(truth.orientation[row]))
+            corners = corners_at(footprint, complex(*position[row, :2]), heading_of(truth.orientation[row]))
+            self._sides[row] = corners, np.concatenate((corners[1:], corners[:1]))
         for index, each in self._temporary:
             self._tops[index] = each.height_m if is_present(each, time) else -math.inf
         self._centres, self._altitudes = position[:, 0] + 1j * position[:, 1], position[:, 2]
@@ -73,20 +75,23 @@ class Scene:
 
     def add_to(self, fan: Fan, robot: int, beam_range: float) -> None:
         """Add what a robot's scanner can see within `beam_range` m to its fan."""
-        altitude = self._altitudes[robot]
+        altitude, reach = self._altitudes[robot], beam_range + fan.spread
+        edges = []
         if self._outlines is not None:
-            self._outlines.add_to(fan, beam_range, self._tops >= altitude)
+            edges.append(self._outlines.edges(fan, beam_range, self._tops >= altitude))
         if self._part_outlines is not None:
-            self._part_outlines.add_to(fan, beam_range, np.ones(len(self._parts), dtype=bool))
+            edges.append(self._part_outlines.edges(fan, beam_range))
         radii = np.sqrt(np.maximum(self._radii**2 - (self._altitudes - altitude) ** 2, 0.0))
         radii[robot] = 0.0
         if self._crowd is not None:
             radii = np.concatenate((radii, self._crowd.radius * (self._crowd.height >= altitude)))
-        near = (radii > 0.0) & (np.abs(self._centres - fan.origin) <= beam_range + radii)
-        for row, corners in self._corners.items():
+        near = (radii > 0.0) & (np.abs(self._centres - fan.origin) <= reach + radii)
+        for row, sides in self._sides.items():
             if near[row]:
                 near[row] = False
-                fan.add_edges(corners, np.roll(corners, -1))
+                edges.append(sides)
+        if edges:
+            fan.add_edges(*map(np.concatenate, zip(*edges, strict=True)))
         if near.any():
             fan.add_discs(self._centres[near], radii[near])
 
@@ -204,18 +209,18 @@ class _DriverScanner(_Scanner):
 
     def _cast(self, scene: Scene, first: float, step: float, count: int, beam_range: float) -> Array:
         """Return the true ranges of a sweep that ends now, m, each from the scanner's pose at its own time."""
-        times, origins, headings = map(np.array, zip(*self._track, strict=True))
-        when = times[-1] - self._duration * np.linspace(0.0, 1.0, count)[:: 1 if self._model.last_beam_first else -1]
-        origins = np.interp(when, times, origins)
-        angles = np.interp(when, times, np.unwrap(headings)) + first + step * np.arange(count)
-        pieces = max(math.ceil(abs(origins[-1] - origins[0]) / _PIECE), len(times) - 1, 2)
-        ranges = np.empty(count)
-        for beams in np.array_split(np.arange(count), min(pieces, _MOST_PIECES, count // 2)):
-            start, spread = angles[beams[0]], angles[beams[-1]] - angles[beams[0]]
-            fan = Fan(complex(origins[beams].mean()), start, max(spread / (len(beams) - 1), 1e-6), len(beams))
-            scene.add_to(fan, self.row, beam_range)
-            ranges[beams] = fan.ranges
-        return ranges
+        times, origins, headings = zip(*self._track, strict=True)
+        when = times[-1] - self._duration * _shares(count)[:: 1 if self._model.last_beam_first else -1]
+        places = np.interp(when, times, origins)
+        if max(headings) - min(headings) >= math.pi:
+            headings = tuple(np.unwrap(headings))
+        angles = np.interp(when, times, headings) + first + step * np.arange(count)
+        pieces = max(math.ceil(abs(places[-1] - places[0]) / _PIECE), len(times) - 1, 2)
+        starts, counts = _pieces(count, min(pieces, _MOST_PIECES, count // 2))
+        steps = np.maximum((angles[starts + counts - 1] - angles[starts]) / (counts - 1), 1e-6)
+        fan = Fan(np.add.reduceat(places, starts) / counts, angles[starts], steps, counts)
+        scene.add_to(fan, self.row, beam_range)
+        return fan.ranges
 
     def arrived(self, tick: int) -> Scan | None:
         if self._under_way and self._under_way[0][0] <= tick:
@@ -228,6 +233,19 @@ class _DriverScanner(_Scanner):
     def switch_off(self) -> None:
         super().switch_off()
         self._track.clear()
+
+
+@lru_cache(maxsize=64)
+def _shares(count: int) -> Array:
+    """Return the share of a sweep that has passed at each beam."""
+    return np.linspace(0.0, 1.0, count)
+
+
+@lru_cache(maxsize=256)
+def _pieces(count: int, pieces: int) -> tuple[Indices, Indices]:
+    """Return the first beam and the number of beams of each piece of a sweep."""
+    counts = np.array([len(beams) for beams in np.array_split(np.arange(count), pieces)])
+    return counts.cumsum() - counts, counts
 
 
 class Scanners:
