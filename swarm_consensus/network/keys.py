@@ -7,6 +7,10 @@ verifies every message.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from functools import lru_cache
 from hashlib import blake2b
 from typing import NoReturn
 
@@ -19,6 +23,7 @@ from swarm_consensus.errors import SwarmError
 SEED = 32  # bytes of a private key
 KEY = 32  # bytes of a public key
 SIGNATURE = 64  # bytes
+_IS_SHARED = ContextVar("is_shared", default=False)
 
 
 class KeyFault(SwarmError):  # noqa: N818
@@ -28,6 +33,27 @@ class KeyFault(SwarmError):  # noqa: N818
 def _for_purpose(purpose: bytes, data: bytes) -> bytes:
     """Return the bytes to sign. The length prefix keeps one purpose from being a prefix of another."""
     return bytes((len(purpose),)) + purpose + data
+
+
+def _is_signed(key: VerifyKey, message: bytes, signature: bytes) -> bool:
+    try:
+        key.verify(message, signature)
+    except (CryptoError, ValueError):
+        return False
+    return True
+
+
+_is_signed_cached = lru_cache(maxsize=512)(_is_signed)
+
+
+@contextmanager
+def shared_verification() -> Iterator[None]:
+    """Verify each signature once for all simulated receivers. The results are the same; a robot's CPU time is not."""
+    token = _IS_SHARED.set(True)
+    try:
+        yield
+    finally:
+        _IS_SHARED.reset(token)
 
 
 class PublicKey:
@@ -45,11 +71,8 @@ class PublicKey:
         """Return whether this key's owner signed the data for this purpose. Never raises."""
         if len(signature) != SIGNATURE:
             return False
-        try:
-            self._key.verify(_for_purpose(purpose, data), signature)
-        except (CryptoError, ValueError):
-            return False
-        return True
+        check = _is_signed_cached if _IS_SHARED.get() else _is_signed
+        return check(self._key, _for_purpose(purpose, data), bytes(signature))
 
     @property
     def fingerprint(self) -> str:

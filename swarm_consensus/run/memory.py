@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import cached_property
 
+from swarm_consensus.network.keys import shared_verification
 from swarm_consensus.robot.agent import Agent, tick_together
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
@@ -88,12 +89,14 @@ class TickLoop:
         running = [agent for agent, each in zip(self.agents, inputs, strict=True) if each]
         results = iter(self._run(running, [each for each in inputs if each]))
         outputs = [next(results) if each else None for each in inputs]
-        self.finish(outputs)
+        with shared_verification():
+            self.finish(outputs)
         return outputs
 
     def _run(self, agents: list[Agent], inputs: list[TickInput]) -> list[TickOutput]:
         if self._tick is _tick and all(type(agent) is Agent for agent in agents):  # a subclass may override `tick`
-            return tick_together(agents, inputs)
+            with shared_verification():
+                return tick_together(agents, inputs)
         return list(map(self._tick, agents, inputs))
 
     @cached_property
