@@ -31,6 +31,16 @@ def free_range(model: ScannerModel) -> float:
     return min(model.range, resolved, _FREE_RANGE)
 
 
+def off_robots(points: Points, robots: Array, error: float) -> Points:
+    """Return the points further than `error`, m, from all `robots`: (k, 5) m, both ends of a segment and a radius."""
+    if not len(robots) or not len(points):
+        return points
+    start, along = robots[:, 0] + 1j * robots[:, 1], (robots[:, 2:4] - robots[:, :2]) @ np.array((1.0, 1.0j))
+    offset = points[:, None] - start
+    share = np.clip((offset * along.conj()).real / np.maximum(np.abs(along) ** 2, 1e-12), 0.0, 1.0)
+    return np.asarray(points[(np.abs(offset - share * along) > robots[:, 4] + error).all(axis=1)])
+
+
 class Observations:
     """A cell is free if one scan showed all of it empty.
 
@@ -105,16 +115,12 @@ class Observations:
         return abs(scan.time - self._used.get((scan.scanner, interval), -math.inf)) >= interval
 
     def add(self, scan: Scan, model: ScannerModel, robots: Array) -> None:
-        """Map a cleaned scan. Returns on `robots` are left out: (k, 5) m, both ends of a segment and a radius."""
+        """Map a cleaned scan. Returns on `robots`, as in `off_robots`, are left out."""
         self._used[scan.scanner, _HITS_EVERY] = scan.time
         beams = np.flatnonzero(scan.ranges <= RANGE)
         beams = beams[np.argsort(-scan.ranges[beams], kind="stable")]  # in each cell the last counts: the nearest
         points = scan.points()[beams] @ np.array((1.0, 1.0j))
-        if len(robots):
-            start, along = robots[:, 0] + 1j * robots[:, 1], (robots[:, 2:4] - robots[:, :2]) @ np.array((1.0, 1.0j))
-            offset = points[:, None] - start
-            share = np.clip((offset * along.conj()).real / np.maximum(np.abs(along) ** 2, 1e-12), 0.0, 1.0)
-            points = points[(np.abs(offset - share * along) > robots[:, 4] + model.error).all(axis=1)]
+        points = off_robots(points, robots, model.error)
         if len(points):
             resolved = math.inf if model.wide_beams else model.thinnest / scan.step
             self._mark(points, np.abs(points - complex(*scan.position[:2])) < resolved, scan.time)

@@ -55,6 +55,8 @@ class SiteMap:
         What path planning must avoid besides known walls. An entry is replaced when it changes.
     now
         Time on the swarm's clock, s.
+    needs_free_space
+        Whether scans that show only known walls must be mapped too. The first call of `tile` or `window` sets it.
     """
 
     def __init__(self, walls: Collection[Array], fence: Array, clearance: float) -> None:
@@ -65,6 +67,7 @@ class SiteMap:
         self.reports: TeamReports | None = None
         self.obstacles: dict[Key, Obstacles] = {}
         self.now = 0.0
+        self.needs_free_space = False
         self._touches = self._merges = 0
         self._merged: dict[Key, Cells | None] = {}
         self._stale: dict[Key, None] = {}  # tiles whose obstacles are out of date, oldest first
@@ -119,6 +122,7 @@ class SiteMap:
 
     def tile(self, key: Key) -> Cells:
         """Return a tile of all layers. Known walls and all beyond the fence are occupied."""
+        self.needs_free_space = True
         sensed, static = self.sensed(key), self.static.tile(key)
         return static if sensed is None else np.maximum(sensed, static)
 

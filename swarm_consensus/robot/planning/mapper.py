@@ -8,6 +8,7 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.motion.mapping.observations import RANGE
+from swarm_consensus.motion.mapping.scan_selection import ScanSelection
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.planning.budget import Budget
@@ -32,6 +33,8 @@ class Mapper:
         self._clearance = clearance
         self._budget = budget
         self.site = SiteMap((), config.fence, clearance + scan_margin(config))
+        self.site.needs_free_space = config.senses_walls
+        self._selections = [ScanSelection(self.site, model) for model in config.vehicle.scanners]
         self._back: list[SensedPaths] = []
 
     def reconfigure(self, known: ShortestPaths, altitude: float, fence: Array, closed: Sequence[Prism]) -> SensedPaths:
@@ -62,7 +65,8 @@ class Mapper:
                 robots = _teammates(config, context, now - scan.time)
                 if self._zones is not None:
                     robots = np.array([*robots, *self._zones.shut_doors()])
-                site.own.add(scan, config.vehicle.scanners[scan.scanner], robots)
+                if site.needs_free_space or self._selections[scan.scanner].selects(scan, robots):
+                    site.own.add(scan, config.vehicle.scanners[scan.scanner], robots)
         x, y, _ = context.here.numbers
         changed, active = site.advance(now, x, y), context.active
         is_held = any(limit.kind == "scan" for limit in active) and all(limit.robot is None for limit in active)
