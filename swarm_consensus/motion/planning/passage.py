@@ -4,23 +4,17 @@ from __future__ import annotations
 
 import math
 from functools import lru_cache
-from typing import Final
 
 import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.free_space import walls_of
 from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
-from swarm_consensus.motion.planning.zone_costs import SlowArea
 from swarm_consensus.safety.body.shape import STEERING, BodyShape
 from swarm_consensus.safety.clearances import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
 from swarm_consensus.utilities.arrays import Array
-
-_LINING_UP_S: Final = 4.0  # that a rover loses in front of a passage and behind it
-_EDGE: Final = 0.03  # m by which a path may lie beside a passage's band
-_MOST_CORNERS: Final = 2000  # of a map without zones, up to which passages justify the graph with costs
 
 
 def scan_margin(config: SafetyConfig) -> float:
@@ -55,22 +49,6 @@ def passages_of(config: SafetyConfig) -> StraightPassages:
     """Return the mapped passages of a robot that `uses_passages`."""
     walls = walls_of([wall.polygon for wall in config.obstacles], config.fence)
     return passages_among(walls, shapely.Polygon(config.fence), clearances(config))
-
-
-def slow_passages(config: SafetyConfig) -> tuple[SlowArea, ...]:
-    """Return what the passages cost a rectangular rover; none if it has no choice, or the map is too large."""
-    if not uses_passages(config):
-        return ()
-    speed = config.roster[config.index].speed
-    return _slow_passages(passages_of(config), speed, min(config.vehicle.creep_speed, speed), bool(config.zones))
-
-
-@lru_cache(maxsize=16)
-def _slow_passages(passages: StraightPassages, speed: float, creep: float, has_zones: bool) -> tuple[SlowArea, ...]:
-    if not (has_zones or shapely.get_num_coordinates(passages.roomy) <= _MOST_CORNERS) or not passages.has_shortcut:
-        return ()
-    shapes = [band.buffer(_EDGE, join_style="mitre").simplify(0.5 * _EDGE) for band in passages.bands]
-    return tuple([SlowArea(each, speed / creep - 1.0 + _LINING_UP_S * speed / (0.5 * each.length)) for each in shapes])
 
 
 def padding(config: SafetyConfig, radius: float) -> tuple[Prism, ...]:

@@ -1,4 +1,4 @@
-"""What zones and narrow passages add to the cost of a path.
+"""What zones and other slow areas add to the cost of a path.
 
 A cost is the distance that the robot covers in that time at full speed, m.
 """
@@ -82,7 +82,7 @@ class ZoneLayout:
         By zone: where the robot's centre counts as inside.
     regions
         These, then the lanes themselves, and then the part of the site in which each speed limit is the lowest.
-        The `slow` areas come last. They lie between walls, so paths need not bend on their outlines.
+        The `slow` areas come last.
     """
 
     def __init__(
@@ -95,7 +95,8 @@ class ZoneLayout:
         lanes = {index: zone.direction for index, zone in enumerate(zones) if zone.direction is not None}
         shapes = [*self.grown, *[self.polygons[index] for index in lanes]]
         self._lane_zones = list(lanes)
-        self.outlines = shapely.boundary(shapely.buffer(shapes, ACROSS, join_style="mitre"))  # where paths can bend
+        outlined = np.array([*shapes, *[area.shape for area in slow]], dtype=object)
+        self.outlines = shapely.boundary(shapely.buffer(outlined, ACROSS, join_style="mitre"))  # where paths can bend
         self._lanes = slice(len(zones), len(shapes))
         self._directions = np.array([(math.cos(angle), math.sin(angle)) for angle in lanes.values()]).reshape(-1, 2)
         extras = [_LEASED * (zone.capacity > 0) for zone in zones] + [0.0] * len(lanes)

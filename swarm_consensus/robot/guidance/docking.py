@@ -21,7 +21,8 @@ from swarm_consensus.utilities.arrays import Array
 
 _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor
 _FACING: Final = 0.25  # rad from its direction, at which it asks to enter
-_CREEP: Final = 0.015  # m by which it aims beyond the pose, so that it gets there in finite time
+_ROLLING: Final = 0.9  # rad from its course, up to which it turns without a stop
+_BEYOND: Final = (0.015, 0.04)  # m by which it aims beyond the pose, so that it gets there soon; by its tolerance
 _STUCK_S: Final = 2.0  # without progress, after which it is as far in as it can get
 _SMOOTHING_S: Final = 0.3  # time constant of the position along the corridor
 _HANDOVER: Final = 0.08  # m beyond the entrance, at which a user's docking controller takes over
@@ -83,19 +84,29 @@ class Docking:
     def _line_up(self, pose: VehiclePose, ahead: float, left: float) -> Override:
         """Drive to the entrance and face the corridor. The rover is `ahead` and `left` of the entrance, m."""
         corridor, tolerance = self._corridor, _LINED_UP * (2.0 if self._is_lined_up else 1.0)
-        self._is_lined_up = abs(left) < tolerance and abs(ahead) < tolerance + _LINED_UP
+        self._is_lined_up = abs(left) < tolerance and -tolerance - MOUTH < ahead < tolerance + _LINED_UP
         self._watch.restart()
         if not self._is_lined_up:
-            return commanded(self._steering.towards(pose, corridor.point(-corridor.length)), pose.heading)
+            return commanded(self._to_entrance(pose, ahead, left), pose.heading)
         turned = 0.0 if self._must_look else self._turned
         angle = _course_error(self._config, corridor, pose, 1.0, turned)
-        override = commanded(self._steering.command(0.0, angle, 0.0), pose.heading)
+        distance = 0.0 if self._must_look else max(MOUTH - ahead, 0.0) * (ahead < 0.0)
+        override = commanded(self._steering.command(-distance if turned else distance, angle, SPEED), pose.heading)
         off = math.remainder(corridor.heading + turned - pose.heading, math.tau)
         is_facing = min(abs(off), abs(angle)) < _FACING
         if self._must_look:
             self._must_look = not is_facing
             return override
         return replace(override, corridor=corridor) if is_facing else override
+
+    def _to_entrance(self, pose: VehiclePose, ahead: float, left: float) -> VelocityCommand:
+        """A rover that runs in beside the axis steers onto it while there is room, instead of stopping to turn."""
+        corridor = self._corridor
+        angle = math.remainder(corridor.heading - math.atan2(left, _LOOKAHEAD) - pose.heading, math.tau)
+        if corridor.backwards or abs(angle) > _ROLLING or abs(left) > _LINED_UP + 0.5 * (_LINED_UP - ahead):
+            return self._steering.towards(pose, corridor.point(-corridor.length))
+        forward = SPEED * (1.0 - abs(angle) / _ROLLING)
+        return VelocityCommand(np.array((forward, 0.0, 0.0)), self._steering.command(0.0, angle, 0.0).yaw_rate)
 
     def _await_controller(self, pose: VehiclePose, ahead: float) -> Override:
         """Stand. The user's commands take precedence, so the controller is silent whenever this runs."""
@@ -114,7 +125,7 @@ class Docking:
         if ahead + coasting > 0.0 or self._watch.idle > _STUCK_S:
             angles = self._corridor.docked_heading, self._destination.within_angle
             self._stopping = Positioning(self._config, math.inf, *angles, is_close=True)
-        distance = _CREEP - ahead - coasting
+        distance = min(max(0.8 * self._within, _BEYOND[0]), _BEYOND[1]) - ahead - coasting
         return commanded(self._steering.command(-distance if self._turned else distance, angle, SPEED), pose.heading)
 
     def _smoothed(self, pose: VehiclePose, ahead: float) -> float:

@@ -42,7 +42,7 @@ class UnicycleSteering:
 
     def command(self, distance: float, angle: float, speed: float) -> VelocityCommand:
         """Return the command to turn by an angle, rad, and drive a distance, m, forwards or backwards, once aligned."""
-        forward = min(max(self.gain * distance, -speed), speed) * max(1.0 - abs(angle) / _ALIGNED, 0.0)
+        forward = min(max(self.gain * distance, -speed), speed) * max(1.0 - (angle / _ALIGNED) ** 2, 0.0)
         rate = min(max(self.gain * angle, -self.yaw_rate), self.yaw_rate)
         return VelocityCommand(np.array((forward, 0.0, 0.0)), rate)
 

@@ -16,7 +16,7 @@ from typing import Final
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.motion.behaviour import Situation, straight
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
@@ -24,6 +24,7 @@ from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.destination_queue import DestinationQueue, Rivals
 from swarm_consensus.robot.guidance.docking import Docking
 from swarm_consensus.robot.guidance.positioning import Positioning
+from swarm_consensus.robot.guidance.run_in import RANGE, run_in
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
@@ -122,12 +123,22 @@ class Trip:
         awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
         return Intent(
             goal=self.goal,
-            steer=self.override if takes_pose and self.is_there else None,
+            steer=self.override if takes_pose and (self.is_there or self._runs_in) else None,
             queues_behind=None if self.is_there else self._queue.awaited,
             takes_turns=self.destination.corridor is not None and self._queue.place is None,
             has_queued=self._queue.has_queued,
             awaits_controller=self.destination if awaits_controller else None,
         )
+
+    @property
+    def _runs_in(self) -> bool:
+        """Whether the robot is near a corridor that it may enter forwards, and has not begun to line up."""
+        corridor, context = self.destination.corridor, self._context
+        if corridor is None or corridor.backwards or context is None or self._positioning is not None:
+            return False
+        is_free = self._queue.place is None and context.corridor is None and self.watch.idle < _HELD_UP_S
+        is_near = math.dist(context.here.numbers[:2], self._goal.position[:2]) < RANGE
+        return is_free and is_near and self._robot.config.vehicle.on_axle
 
     @property
     def obstacle(self) -> str:
@@ -235,8 +246,13 @@ class Trip:
         return (is_free or dims == 3) and planner.leads(context.reference[:dims], self.target[:dims])
 
     def override(self, situation: Situation) -> Override | None:
-        """Return how to come to rest at the pose; None until the robot is there."""
+        """Return how to come to rest at the pose; None until the robot is there, or runs in to a corridor."""
         context, destination = self._context, self.destination
+        if self._runs_in and destination.corridor is not None:
+            vehicle, guide = self._robot.config.vehicle, self._robot.planner.guidance
+            velocity = run_in(vehicle, destination.corridor, situation.position, situation.speed, guide)
+            if velocity is not None:
+                return Override(PreferredVelocity(velocity, arrived=False, pushing=True))
         if not self.is_there or context is None or context.odometry is None:
             return None
         config, pose, positioning = self._robot.config, VehiclePose(context.odometry), self._positioning

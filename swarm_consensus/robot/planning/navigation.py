@@ -21,10 +21,12 @@ from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.motion.planning.budget import PER_TICK, Budget, resume
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
-from swarm_consensus.motion.planning.passage import planning_walls, slow_passages
+from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_guide import PathGuide, forwarding
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.planning.robot_planners import RobotPlanners
+from swarm_consensus.motion.planning.slow_areas import slow_areas
+from swarm_consensus.motion.planning.wide_corners import WideCorners, widest_offset
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -171,11 +173,12 @@ class PathPlanner:
         self._config = config
         self.clearance = clearance
         self.budget = Budget(PER_TICK)  # of all searches of this robot
-        speed, kept, slow = config.roster[config.index].speed, zone_clearance(config.vehicle), slow_passages(config)
+        speed, kept, slow = config.roster[config.index].speed, zone_clearance(config.vehicle), slow_areas(config)
         self._planners = RobotPlanners(
             self.budget, ZoneTraffic(layout_of(config.zones, speed, kept, slow)) if config.zones or slow else None
         )
         self._dims = config.vehicle.dims
+        self._offset: float = widest_offset(config.vehicle, speed)
         self._walls = planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
@@ -197,7 +200,7 @@ class PathPlanner:
 
     @property
     def zones(self) -> ZoneTraffic | None:
-        """The state of the zones; None in a world without zones or `slow_passages`."""
+        """The state of the zones; None in a world without zones or `slow_areas`."""
         return self._planners.zones
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
@@ -209,6 +212,7 @@ class PathPlanner:
         fence, closed = self._changes(fence)
         closed = (*closed, *self._parking, *self._borders)
         known = self._known = self._guidance(task, fence, closed)
+        self._corners = WideCorners(known, self._offset) if self._offset else None
         sensed = (
             None if mapper is None else mapper.reconfigure(known, altitude, ordered, (*self._parking, *self._borders))
         )
@@ -403,6 +407,8 @@ class PathPlanner:
 
     def _waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
         ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
+        if self._corners is not None and ahead is not goal and not self.dead:
+            ahead = self._corners.aim(position, ahead)
         return ahead if self._mapper is None else self._mapper.paths.around(position, goal, ahead)
 
     def past_walls(self, position: Array, goal: Array) -> Array:

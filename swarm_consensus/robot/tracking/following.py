@@ -24,6 +24,7 @@ _TOLERATED: Final = 0.9
 _PURSUIT: Final = 2.0  # least distance over which a lateral error is corrected, in tracking error bounds
 _ASIDE: Final = 0.25  # lateral speed of the setpoint, as a share of the tracking error bound times the heading gain
 _ASIDE_SENSING: Final = 0.5  # the same with a scanner, whose paths bend more often; it stays below `LEASH`
+_SWING: Final = 0.7  # share of the yaw rate with which the stopping point is expected to swing
 _COAST_S: Final = 0.16  # s; the built-in multirotor stops 0.16 m after its setpoint from 1 m/s, in PyBullet and MuJoCo
 _AGILITY: Final = 5.0  # m/s^2, its acceleration in any direction
 _OVERSHOOT: Final = 0.85  # share of the tracking error bound that a predicted overshoot may take
@@ -47,15 +48,19 @@ class DifferentialDrive:
         self._braking: float = model.braking
         self._yaw_braking: float = model.braking / model.radius  # rad/s^2, if the rim brakes as the vehicle does
 
-    def admitted(self, gap: float, velocity: float, bound: float, period: float, reverses: bool = False) -> float:
+    def admitted(
+        self, gap: float, velocity: float, bound: float, period: float, reverses: bool = False, driving: float = 0.0
+    ) -> float:
         """Return the share of the setpoint's velocity that the vehicle can turn after.
 
         `gap`, m, from the stopping point to the setpoint, and `velocity`, m/s, are lateral components. `bound` is the
         tracking error bound, m. A step towards the vehicle is not limited. A vehicle that `reverses` turns round to
         face its setpoint, which steers it away at first, so that setpoint stays within the leash beside it.
+        The stopping point of one that is `driving` forwards, m/s, swings sideways as it turns, which allows more.
         """
         closing = max(-gap if velocity > 0.0 else gap, 0.0)
-        most = self._aside * bound * self._gain + closing / period
+        swing = _SWING * self._yaw_rate * (self._lag + 0.5 * driving / self._braking) * driving
+        most = max(self._aside * bound * self._gain, swing) + closing / period
         if reverses:
             beside = gap if velocity > 0.0 else -gap
             most = min(most, max(_LEASH * bound - beside, 0.0) / period)
@@ -384,7 +389,7 @@ def admitted_share(
     share = _admitted((x, y, z), velocity, period, leash)
     if share < 1.0 and reached > 0.0:
         share = max(share, min(reached + _spare((x, y, z), velocity, leash) / period, 1.0))
-    return min(share, speed_share(traits, (x, y, z), velocity, heading, period, margin))
+    return min(share, speed_share(traits, (x, y, z), velocity, heading, period, margin, reached))
 
 
 def _spare(gap: Vector, velocity: Vector, leash: float) -> float:
@@ -396,15 +401,21 @@ def _spare(gap: Vector, velocity: Vector, leash: float) -> float:
 
 
 def speed_share(
-    traits: Traits, gap: Vector, velocity: Vector, heading: float, period: float, margin: WallMargin | None
+    traits: Traits,
+    gap: Vector,
+    velocity: Vector,
+    heading: float,
+    period: float,
+    margin: WallMargin | None,
+    reached: float = 0.0,
 ) -> float:
     """Return the share of a `velocity`, m/s, that the vehicle's turning and the nearest wall allow. `gap` is in m."""
     (x, y, _), (u, v, w), share = gap, velocity, 1.0
     if traits.drive is not None:
         bound = traits.tracking if margin is None else margin.bound
         cosine, sine = math.cos(heading), math.sin(heading)
-        reverses = cosine * u + sine * v < 0.0
-        share = traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period, reverses)
+        forward, left = cosine * u + sine * v, cosine * v - sine * u
+        share = traits.drive.admitted(cosine * y - sine * x, left, bound, period, forward < 0.0, reached * max(forward, 0.0))
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
     return share

@@ -286,7 +286,7 @@ class VehicleTracking(SetpointFollower):
         share = admitted_share(traits, setpoint, rest_point, velocity, heading, period, margin, reached)
         if share < reached and not self._shield.blind_landing.is_granted:
             gap = (setpoint[0] - rest_point[0], setpoint[1] - rest_point[1], setpoint[2] - rest_point[2])
-            self._kept = min(reached, speed_share(traits, gap, velocity, heading, period, margin))
+            self._kept = min(reached, speed_share(traits, gap, velocity, heading, period, margin, reached))
         return min(share, self._coasting.admitted(setpoint, rest_point, velocity))
 
     def _rest_point(self, setpoint: Vector, sinks: bool) -> Vector:

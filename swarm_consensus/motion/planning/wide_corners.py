@@ -1,0 +1,68 @@
+"""Moves a fast rover's waypoints away from the corners of walls.
+
+A shortest path touches the clearance at each corner. There a rover may only creep (`safety.wall_margin`), and it cannot
+turn as sharply as the path does. A wider turn is longer, and takes less time.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Array
+
+_SHARE: Final = 0.7  # of its stopping distance, by which a rover keeps wider
+_LEAST: Final = 0.2  # m, below which that is not worth it
+_PROBE: Final = 0.1  # m to each side of a waypoint, at which the wall shows
+_STEPS: Final = (1.0, 0.7, 0.45, 0.25)  # shares of the widest offset, in the order in which they are tried
+_REACHED: Final = 0.3  # m
+
+
+def widest_offset(vehicle: VehicleModel, speed: float) -> float:
+    """Return by how much a vehicle with a speed limit, m/s, keeps wider at corners, m; 0 if it does not."""
+    offset = _SHARE * vehicle.stopping(speed)
+    return offset if vehicle.on_axle and offset >= _LEAST else 0.0
+
+
+class WideCorners:
+    """One rover's waypoints on a map. They move by up to `offset`, m, and at most to the middle of a gap."""
+
+    def __init__(self, paths: ShortestPaths, offset: float) -> None:
+        self._paths = paths
+        self._offset = offset
+        self._corner = (math.inf, math.inf)  # m, the last waypoint
+        self._aim: Array | None = None  # (2,) m, that replaces it
+
+    def aim(self, position: Array, waypoint: Array) -> Array:
+        """Return where to head for instead of the next waypoint of a shortest path; all are (2,) m."""
+        x, y = waypoint.tolist()
+        if (x, y) != self._corner:
+            self._corner = x, y
+            self._aim = self._beside(position, waypoint)
+        aim = self._aim
+        if aim is None or math.dist(position, aim) < _REACHED:
+            return waypoint
+        return aim if self._paths.is_free(self._paths.nearest_free_point(position), aim) else waypoint
+
+    def _beside(self, position: Array, corner: Array) -> Array | None:
+        paths, (x, y) = self._paths, (corner - position).tolist()
+        left = np.array((-y, x)) / max(math.hypot(x, y), 1e-9)
+        open_sides = [side for side in (left, -left) if paths.is_free(corner, corner + _PROBE * side)]
+        if len(open_sides) != 1:  # a passage, or the outline of a zone
+            return None
+        for step in _STEPS:
+            shift = step * self._offset * open_sides[0]
+            if paths.is_free(corner, corner + 2.0 * shift) and self._has_same_zones(corner, corner + shift):
+                return np.asarray(corner + shift)
+        return None
+
+    def _has_same_zones(self, corner: Array, aim: Array) -> bool:
+        zones = self._paths.zones
+        if zones is None:
+            return True
+        before, after = [zones.layout.spot(*each.tolist(), zones.avoided) for each in (corner, aim)]
+        return after.zones.keys() <= before.zones.keys()
