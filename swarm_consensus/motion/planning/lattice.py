@@ -26,7 +26,7 @@ NOTHING: Final = Obstacles(np.zeros(0, complex), np.zeros(0))
 _SLOWER: Final = 3.0  # extra cost at the clearance, where a rover has a quarter of its speed
 _NODES: Final = round(SIDE / STEP)  # along the side of a tile
 _LEAST: Final = 0.75 * STEP  # m from a node to an obstacle, so that no diagonal move crosses a wall
-_SCATTER: Final = 0.04  # m by which noise narrows a sensed gap, since the nearest of many returns counts
+_SCATTER: Final = 0.05  # m by which noise narrows a sensed gap, since the nearest of many returns counts
 TILE_COST: Final = 400  # units of the budget for a tile without obstacles
 _CACHED: Final = 400  # tiles
 _OFFSETS: Final = STEP * (np.arange(_NODES, dtype=np.float32) + 0.5)
@@ -178,8 +178,8 @@ class Lattice:
         gap = np.maximum(np.abs(other - one), 1e-9)
         until = np.minimum(trusted[first], trusted[second])  # infinite between known walls
         until = np.where(gap < 2.0 * clearance - _SCATTER * np.isfinite(until), until, 0.0)
-        least = max(clearance - 0.5 * STEP, _LEAST)
-        until = np.maximum(until, np.where(near < least, trusted[(distance < least).argmax(axis=2)], 0.0))
+        too_near = distance < np.maximum(clearance - 0.5 * (STEP + _SCATTER * np.isfinite(trusted)), _LEAST)
+        until = np.maximum(until, np.where(too_near.any(axis=2), trusted[too_near.argmax(axis=2)], 0.0))
         return shift * (other - one) / gap, np.where(until > 0.0, -until, weights)
 
 

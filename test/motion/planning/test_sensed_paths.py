@@ -99,6 +99,13 @@ def test_a_gap_is_passable_by_its_true_width_however_the_grid_falls(seed: int, s
     assert walker.paths.leads(walker.here, goal) == (spare > 0.0)
 
 
+def test_a_gap_that_noise_has_narrowed_stays_open_midway_between_two_rows_of_nodes() -> None:
+    walker, goal = Walker(4.0, 1.8), np.array([3.5, 0.0])
+    walker.here = np.array([1.0, 0.0])
+    walker.think(wall_with_gap(2.0 * CLEARANCE - 0.03, 0.0, 0.0), goal)
+    assert walker.paths.leads(walker.here, goal)
+
+
 def test_it_takes_the_middle_of_a_gap() -> None:
     wall = wall_with_gap(1.0, 1.0, 0.0)
     assert shapely.distance(Walker(4.0, 3.0).walk(wall, np.array([3.5, 0.0])), wall).min() > 0.42
