@@ -62,8 +62,8 @@ def test_a_wrong_rectangle_is_refused(change: dict[str, Any], sentence: str) -> 
 @pytest.mark.parametrize(
     ("vehicle", "sentence"),
     [
-        (BLIND, "must be 0.82 m wide and straight"),  # 0.58 + 2 (0.03 + 0.02 * 0.53 + 0.01 + 0.03 + 0.04)
-        (AMR, "must be 0.87 m wide and straight"),  # 0.057 for the scan instead of 0.03 for noise
+        (BLIND, "must be 0.83 m wide and straight"),  # 0.58 + 2 (0.03 + 0.02 * 0.53 + 0.01 + 0.03 + 0.04)
+        (AMR, "must be 0.88 m wide and straight"),  # 0.057 for the scan instead of 0.03 for noise
         (BLIND | {"localisation_m": None}, "at a position error of 0.05 m"),
         (BLIND | {"scanner": {"like": "velodyne_vlp16"}}, "its bounding circle counts"),
     ],

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import cmath
 from dataclasses import replace
 from typing import Any
 
@@ -21,10 +22,10 @@ JACKAL = {"kind": "rover", "like": "jackal", "scanner": LIDAR}
     ("scanner", "width"),
     [
         (None, 0.70),  # twice the clearance C = 0.25 + 0.08 + 0.02
-        ({}, 0.81),  # 2 (C / (1 - g) + e), with g = 1 degree and e = 0.05
-        ({"beams": 90, "thinnest_m": 0.2}, 0.85),
+        ({}, 0.82),  # 2 (C / (1 - g) + e) = 0.812, rounded up, with g = 1 degree and e = 0.05
+        ({"beams": 90, "thinnest_m": 0.2}, 0.86),
         ({"beams": 90, "wide_beams": True}, 0.80),  # g = 0
-        ([{}, {"error_m": 0.1}], 0.91),
+        ([{}, {"error_m": 0.1}], 0.92),
     ],
 )
 def test_check_prints_the_width_that_the_scanner_leaves(scanner: Any, width: float) -> None:
@@ -49,7 +50,7 @@ def test_check_and_the_run_agree_for_random_vehicles_and_scanners(seed: int) -> 
 @pytest.mark.parametrize("change", [{"keep_out": True}, {"height_m": 0.1}])
 def test_walls_that_no_scanner_sees_need_only_the_clearance(change: dict[str, Any]) -> None:
     door = Door(JACKAL, -0.08)
-    world = door.world(door.needed(), door.needed() + door.spare)
+    world = door.world(door.needed(), door.width())
     assert not is_accepted(world)
     world["obstacles"] = [{"polygon_m": wall["polygon_m"]} | change for wall in world["obstacles"][:2]]
     assert is_accepted(world)
@@ -69,7 +70,7 @@ def test_check_counts_the_clearance_for_a_line_of_sight() -> None:
 def explored(door: Door, **changes: Any) -> tuple[Status, float]:
     """Return the status in which the first robot ends its exploration, and the greatest x that it has reached, m."""
     needed, farthest = door.needed(), -1.0
-    world = door.world(needed, needed + door.spare) | {"mission": {"behaviour": "explore"}} | changes
+    world = door.world(needed, door.width()) | {"mission": {"behaviour": "explore"}} | changes
     with Simulation(world) as simulation:
         while True:
             state = simulation.step()  # raises at the end of the duration
@@ -88,6 +89,19 @@ def test_an_explorer_enters_a_room_or_reports_it_as_unreachable(known: bool, spa
     assert (farthest > 0.1) == (spare > 0.0)
     assert status.reason is (Reason.ARRIVED if spare > 0.0 else Reason.UNREACHABLE)
     assert status.text.startswith("arrived" if spare > 0.0 else "unexplored space at [")
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("angle", [0.0, 0.4, 0.8, 1.57, 2.7])
+def test_an_explorer_passes_an_unmapped_door_of_the_printed_width(angle: float) -> None:
+    vehicle = JACKAL | {"localisation_m": [0.05, 0.0], "scanner": {"range_m": 8}}
+    door = Door(vehicle, 0.0, known=False, thickness=0.15, turn=cmath.rect(1.0, angle))
+    world = door.world(door.needed() + 1.5, door.width()) | {"mission": {"behaviour": "explore"}, "duration_s": 30}
+    screen = door.box(2.0, 2.15, -0.8, 0.8)  # the room cannot be explored from the doorway
+    world["obstacles"].append({"polygon_m": screen, "known": False})
+    with Simulation(world) as simulation:
+        while (complex(*simulation.step().positions[0, :2]) / door.turn).real < 0.5:
+            assert simulation.state.status[0].reason is not Reason.UNREACHABLE
 
 
 @pytest.mark.release

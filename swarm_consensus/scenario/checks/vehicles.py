@@ -157,7 +157,7 @@ def consequences(scenario: Scenario) -> Iterator[str]:
     for name, speed in fastest(scenario).items():
         model = model_of(scenario, name)
         config = SiteConfig(scenario, model)
-        width, margin = passage_width(config), scan_margin(config)
+        width, margin = rounded_up(passage_width(config)), scan_margin(config)
         more = f"and {margin:.2f} m more from what its scanner sees, " if margin else ""
         passage = f"{name}: clearance from walls and the geofence is {wall_clearance(config):.2f} m, {more}"
         passage += f"so a passage must be {width:.2f} m wide"

@@ -48,6 +48,10 @@ class Door:
         """Return the width that ``swarm check`` prints, m."""
         return self._printed(r"a passage must be (\S+) m wide")[0]
 
+    def width(self) -> float:
+        """Return the width of the door, m. What ``swarm check`` prints is rounded up by as much as 1 cm."""
+        return self.needed() + self.spare - 0.01 * (self.spare < 0.0)
+
     def room(self) -> float:
         """Return the width in which ``swarm check`` says that the robot turns, m. It sets the size of the site."""
         return max([self.needed(), *self._printed(r"a circle of (\S+) m")])
@@ -68,15 +72,15 @@ class Door:
         return {
             "file_version": 1,
             "name": "door",
-            "bounds_m": self._box(-reach - 0.5, reach + 0.5, -half - needed - 0.5, top),
+            "bounds_m": self.box(-reach - 0.5, reach + 0.5, -half - needed - 0.5, top),
             "altitude_m": [0.5, 3.0],
             "radio": {"range_m": 100},
             "vehicles": {"mine": self.vehicle},
             "obstacles": [
-                {"polygon_m": self._box(0.0, self.thickness, *span), "height_m": 50, "known": self.known}
+                {"polygon_m": self.box(0.0, self.thickness, *span), "height_m": 50, "known": self.known}
                 for span in spans
             ]
-            + [{"polygon_m": self._box(*side), "height_m": 50, "known": False} for side in outer],
+            + [{"polygon_m": self.box(*side), "height_m": 50, "known": False} for side in outer],
             "robots": [
                 {
                     "name": "bot",
@@ -93,7 +97,7 @@ class Door:
         point = self.shift + self.turn * complex(x, y)
         return [point.real, point.imag]
 
-    def _box(self, west: float, east: float, south: float, north: float) -> list[list[float]]:
+    def box(self, west: float, east: float, south: float, north: float) -> list[list[float]]:
         return [self._placed(x, y) for x, y in ((west, south), (east, south), (east, north), (west, north))]
 
 
@@ -158,7 +162,7 @@ def _scanner(rng: np.random.Generator) -> dict[str, Any] | None:
 
 def outcome(door: Door, seed: int = 0) -> str:
     """Return where the robot crosses the wall, "door" or "opening"; or else "stayed", or what went wrong."""
-    needed, width = door.room(), door.needed() + door.spare
+    needed, width = door.room(), door.width()
     world = door.world(needed, width)
     if door.known and not door.has_opening and is_accepted(world) != (door.spare > 0.0):
         return "check contradicts its width"
