@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import argparse
 import sys
-import time
 from collections.abc import Sequence
 from functools import partial
 from operator import methodcaller
@@ -24,7 +23,6 @@ if TYPE_CHECKING:
     from swarm_consensus.scenario import Scenario
 
 _PLACE = "the name of a place, or X,Y[,Z] in m"
-_UNIX_S = 1e9  # a later time of the robots is Unix time; an earlier one counts from the start of a simulation
 _ROBOT_ORDERS = {
     "suspend": "take a robot out of service",
     "reinstate": "put a robot back into service",
@@ -230,9 +228,9 @@ def _list(args: argparse.Namespace) -> int:
     from swarm_consensus.systems.shared_log.public import believed
     from swarm_consensus.systems.tasks.public import as_written, board_from, read_board, rows, tasks_table
 
-    def show(board: Any, scenario: Scenario, is_running: bool) -> None:
+    def show(board: Any, scenario: Scenario, tick: int = 0) -> None:
         rate = scenario.control.rate_hz
-        now = time.time() if is_running and board.now / rate > _UNIX_S else None
+        now = (tick or board.now) / rate
         if args.json:
             sys.stdout.write(msgspec.json.encode([as_written(row) for row in rows(board, rate, now)]).decode() + "\n")
         else:
@@ -240,12 +238,12 @@ def _list(args: argparse.Namespace) -> int:
 
     if not is_live(args, also=("swarm",)):
         board = read_board(args.source, args.keys and Path(args.keys), args.swarm or "")
-        show(board, load(Path(args.source) / "world.yaml"), False)
+        show(board, load(Path(args.source) / "world.yaml"))
         return SUCCESS
     scenario = _world(args.live)
     reply = query(args, args.source, "tasks")
     with believed(reply):
-        show(board_from(reply.asker.state), scenario, True)
+        show(board_from(reply.asker.state), scenario, reply.asker.known.tick if reply.asker.known else 0)
     if not args.json:
         print_status(reply)
     return SUCCESS

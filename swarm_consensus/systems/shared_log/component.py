@@ -153,6 +153,7 @@ class LogComponent(SystemComponent):
 
     def begin(self, tick: int) -> None:
         self._tick = tick
+        self.query_server.tick = tick
         fleet, roster = self._robot.fleet, self.log_node.roster
         if roster is not None and fleet.revision != self._revision:
             self._revision = fleet.revision

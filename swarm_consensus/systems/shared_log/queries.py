@@ -42,7 +42,7 @@ class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
     room: Count = ROOM  # most bytes of payload
 
 
-class Known(msgspec.Struct, array_like=True, frozen=True):
+class Known(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
     """The state of the log on the replying robot."""
 
     term: Count
@@ -50,6 +50,7 @@ class Known(msgspec.Struct, array_like=True, frozen=True):
     applied: Count  # index of the last applied entry
     commit: Count  # index of the last entry known to be committed
     last: Count  # index of the last stored entry
+    tick: Count = 0  # of the robot's clock; 0 before its first tick, and up to version 0.5.0
 
 
 class Entries(msgspec.Struct, array_like=True, frozen=True, tag="log"):

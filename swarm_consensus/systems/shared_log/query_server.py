@@ -62,6 +62,7 @@ class QueryServer:
         sections: Mapping[str, SectionReader] = MappingProxyType({}),
     ) -> None:
         self.refused: Counter[str] = Counter()  # unanswered requests, by cause
+        self.tick = 0  # of the robot's clock
         self._own, self._state, self._journal = own, state, journal
         self._key, self._swarm = key, swarm
         self._left = float(BURST)  # tokens in the bucket
@@ -99,7 +100,7 @@ class QueryServer:
     def _page(self, question: LogQuestion, now: float) -> LogPage:
         state, place, room = self._state(), question.place, min(question.room, ROOM)
         log = state.log
-        known = Known(state.term, state.leader, log.applied, log.commit, log.saved)
+        known = Known(state.term, state.leader, log.applied, log.commit, log.saved, self.tick)
         if question.part in self._sections:
             answer = msgspec.msgpack.encode(self._sections[question.part](question, room))
             return LogPage(question.number, self._own, known, Section(answer))

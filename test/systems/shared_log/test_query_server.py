@@ -98,7 +98,7 @@ def test_pages_follow_on_each_other_and_are_full() -> None:
 
 
 def test_the_largest_of_everything_fits_into_a_page() -> None:
-    known = Known(MOST, 255, MOST, MOST, MOST)
+    known = Known(MOST, 255, MOST, MOST, MOST, MOST)
     piece = Chunk(MOST, 255, 255, MOST, MOST, b"d" * 16, MOST, b"x" * asking.ROOM, 0)
     full = Entries(MOST, (Entry(MOST, COMMAND, b"x" * (asking.ROOM - 14)),))  # 1 + 9 (term) + 1 + 3 (length)
     assert asking.size_of(full.entries[0]) == asking.ROOM
