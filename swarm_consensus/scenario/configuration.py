@@ -15,7 +15,7 @@ from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.plugins.system import System, UserSystem
+from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
@@ -36,7 +36,6 @@ from swarm_consensus.scenario.placement import (
     with_computers,
 )
 from swarm_consensus.scenario.places import corridor_of, destination_of
-from swarm_consensus.scenario.registry import IN_LOG
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
 from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
@@ -137,7 +136,7 @@ def _equipment(
     scenario: Scenario, systems: Sequence[System], robot: PlacedRobot, robots: Sequence[PlacedRobot]
 ) -> tuple[Equipment, ...]:
     """A computer runs only the systems that may have a state machine in the log."""
-    running = [each for each in systems if not robot.is_computer or isinstance(each, UserSystem) or each.name in IN_LOG]
+    running = [each for each in systems if not robot.is_computer or each.uses_log]
     return tuple(filter(None, [system.equipment(scenario, robot, robots) for system in running]))
 
 

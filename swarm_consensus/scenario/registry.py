@@ -31,7 +31,6 @@ SHIPPED = {
     "mission.behaviour=tasks",
     "shared_map": "vehicles.*.scanner shared_map expect.map_known_share expect.map_wrong_share",
 }
-IN_LOG = ("shared_log", "jobs", "operators", "files", "tasks", "charging", "zones")  # those with state machines in it
 
 
 @cache

@@ -80,6 +80,7 @@ class System:
     readings = 0
     world_keys: ClassVar[Mapping[str, Any]] = {}
     plots_every_tick = True
+    uses_log = False  # it has a state machine in the replicated log, so computers run it too
 
     def check(self, scenario: Any) -> Iterable[str]:
         """Return the problems of a `Scenario`, each a sentence that begins with the path of a field."""
@@ -199,6 +200,8 @@ class System:
 
 class UserSystem(Hooks):
     """Stands for a user's `System`. One that overrides `devices` or `judges` returns them without their `Hooks`."""
+
+    uses_log = True  # any of them may
 
     def devices(self, site: Any) -> Iterable[Any]:
         return _with_hooks(self.__getattr__("devices")(site))

@@ -13,6 +13,7 @@ from swarm_consensus.systems.charging.schema import Claims, Dock
 
 class ChargingSystem(System):
     world_keys = {"docks": list[Dock], "claims": Claims | None}
+    uses_log = True
     plots_every_tick = False
 
     def check(self, scenario: Scenario) -> Iterator[str]:

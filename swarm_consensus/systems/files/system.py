@@ -12,6 +12,7 @@ from swarm_consensus.systems.files.schema import Bundle
 
 class FilesSystem(System):
     world_keys = {"bundle": Bundle | None}
+    uses_log = True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.files.checks import problems

@@ -11,6 +11,8 @@ from swarm_consensus.scenario.placement import PlacedRobot
 
 
 class JobsSystem(System):
+    uses_log = True
+
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
         from swarm_consensus.systems.jobs.component import register_jobs
         from swarm_consensus.systems.jobs.configuration import job_config_of

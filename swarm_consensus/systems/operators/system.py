@@ -12,6 +12,7 @@ from swarm_consensus.systems.operators.schema import Attacker, CommandSpec, Oper
 
 class OperatorsSystem(System):
     world_keys = {"operators": list[Operator], "commands": list[CommandSpec], "attackers": list[Attacker]}
+    uses_log = True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.operators.checks import problems

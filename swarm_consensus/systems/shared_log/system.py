@@ -12,6 +12,7 @@ from swarm_consensus.systems.shared_log.schema import Agreement
 
 class SharedLogSystem(System):
     world_keys = {"agreement": Agreement | None}
+    uses_log = True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.shared_log.checks import problems

@@ -12,6 +12,7 @@ from swarm_consensus.systems.tasks.model.schema import StopSpec, TaskSpec
 
 class TasksSystem(System):
     world_keys = {"tasks": list[TaskSpec]}
+    uses_log = True
 
     def __init__(self) -> None:
         self._settings: Any = None  # of the last scenario, which all its robots share
