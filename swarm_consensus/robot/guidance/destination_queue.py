@@ -104,8 +104,6 @@ class DestinationQueue:
         self._destination = destination
         self._stay = round(stay * robot.config.rate)  # ticks
         self._rivals = rivals
-        vehicle = robot.config.vehicle
-        self._separation = 2.0 * (vehicle.radius + vehicle.reach + vehicle.uncertainty)  # m, from its own kind
         self._occupants: dict[int, int] = {}  # the robots at the destination, and the tick since which they are
         self._lookout: CorridorLookout | None = None
         self._free = 0.0  # s for which the corridor has been free
@@ -139,7 +137,7 @@ class DestinationQueue:
         neighbours, here, places = context.neighbours, context.here.numbers[:2], _places(context)
         users = [robot for robot, place in places.items() if is_in_corridor(corridor, place)]
         entrance = corridor.point(-corridor.length)
-        apart = max(neighbours.widest, self._separation)  # the first counts only the robots that it hears
+        apart = neighbours.widest
         distance, aside = math.dist(here, entrance), apart + ROOM
         if not users and distance < aside + _LOOKOUT:
             users = self._unheard_users(context, corridor)
@@ -166,7 +164,7 @@ class DestinationQueue:
         unheard = [robot for robot in rivals if context.neighbours.newest(robot) < context.tick - config.max_age]
         if not unheard:
             return []
-        self._lookout = self._lookout or CorridorLookout(config, corridor)
+        self._lookout = self._lookout or CorridorLookout(self._robot, corridor)
         return unheard if self._lookout.sees_a_body(context) else []
 
 

@@ -46,7 +46,8 @@ class Neighbours(PeerTable):
         self.lost_names: tuple[str, ...] = ()
         self.has_cylinders = False  # the separation from some robot is not a sphere
         self._separations: Array | None = None  # cache for `separations`
-        self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
+        self._widest_kept = -1.0  # m, cache for `widest_running`; -1: invalid
+        self._widest_of_all = -1.0  # the same for `widest`
         self._living: NDArray[np.intp] | None = None
         self._graph = config.graph
         super().__init__(config, boot, ledger)
@@ -117,6 +118,7 @@ class Neighbours(PeerTable):
         self.has_cylinders = bool(self.uncertain) or any(self.places.lands[robot] for robot in self.placed)
         self._separations = None
         self._widest_kept = -1.0
+        self._widest_of_all = -1.0
         self._living = None
 
     def _measure_reception(self, tick: int) -> None:
@@ -236,7 +238,17 @@ class Neighbours(PeerTable):
 
     @property
     def widest(self) -> float:
-        """The largest minimum separation, m; 0 without other robots."""
+        """The largest minimum separation from any other robot, heard or not, m; 0 if the roster has none."""
+        if self._widest_of_all < 0.0:
+            self._widest_of_all = 0.0
+            for robot in range(len(self._config.roster)):
+                if robot != self._own and robot not in self._config.computers:
+                    self._widest_of_all = max(self._widest_of_all, self.margins.apart[robot])
+        return self._widest_of_all
+
+    @property
+    def widest_running(self) -> float:
+        """The largest of the `separations`, m; 0 without any."""
         if self._widest_kept < 0.0:
             self._widest_kept = 0.0
             for robot in self.census.running:

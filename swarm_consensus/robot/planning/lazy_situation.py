@@ -121,7 +121,7 @@ class LazySituation:
 
     @property
     def widest(self) -> float:
-        return self.context.neighbours.widest
+        return self.context.neighbours.widest_running
 
     @property
     def standoff(self) -> float:
