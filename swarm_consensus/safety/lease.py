@@ -150,6 +150,11 @@ class Lease:
             if not report >> self._own & 1:
                 self.granted[robot] = max(self.granted[robot], self._silent_before(tick))
 
+    def presume_alive(self, robot: i64, at: i64, tick: i64) -> None:
+        """Date a robot's last sign of life no earlier than `at`. That waits until it can grant the robot no motion."""
+        if tick > at + 1 + 2 * self._length:
+            self.last[robot] = max(self.last[robot], at)
+
     def _silent_before(self, tick: i64) -> i64:
         """Return the oldest sign of life that a report at this tick accepts. Advertisements come once per epoch."""
         return tick - tick % self._epoch - self._silence

@@ -369,5 +369,5 @@ class SwarmClient:
         if tick is None and action != CLOSE:
             yield from self._questions.wait_for_contact()
             tick = self.tick
-        args = ZoneArgs(zone, robots, tick)
+        args = ZoneArgs(zone, robots, tick, is_off_floor=bool(robots))
         return (yield from self._allowed(order(action, args), args.title(action)))

@@ -6,7 +6,7 @@ life from it since the order. Otherwise its position is unknown until it is rece
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, TypeAlias
 
 import shapely
 
@@ -16,6 +16,7 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.known_places import FOR_EVER
 
 EVERYWHERE: Final = ""  # the zone of a `free` that names none
+FreedPlaces: TypeAlias = tuple[tuple[str, str, int], ...]  # zone, robot, and the tick of the order
 
 
 def taken_out(config: AgentConfig, orders: ActiveOrders, neighbours: Neighbours) -> dict[int, int]:
@@ -37,10 +38,11 @@ class TakenOutRobots:
         self.names: tuple[str, ...] = ()  # of the robots that are declared off the floor
         self._own = -1  # tick of the newest order about this robot that it has waited for
 
-    def update(self, neighbours: Neighbours, tick: int) -> None:
+    def update(self, neighbours: Neighbours, tick: int, off_floor: FreedPlaces) -> None:
+        """`off_floor` are the orders about single zones that also hold for the space around a robot inside."""
         if not self._orders.freed and not self._dropped:
             return
-        self._widen(neighbours)
+        self._widen(neighbours, off_floor)
         declared = taken_out(self._config, self._orders, neighbours)
         self.names = tuple([self._config.roster[robot].name for robot in declared])
         if neighbours.pairing is not None:  # scanners keep the robots apart, and no space is closed
@@ -59,10 +61,10 @@ class TakenOutRobots:
                 self._dropped.add(robot)
                 neighbours.account_for(robot, ordered - 2)  # a frame carries the state of the next tick
 
-    def _widen(self, neighbours: Neighbours) -> None:
+    def _widen(self, neighbours: Neighbours, off_floor: FreedPlaces) -> None:
         """A robot that was taken out of the zone in which it failed is off the floor. One that was beside it stays."""
         freed, lost = self._orders.freed, {self._config.roster[robot].name: robot for robot in neighbours.lost}
-        for (zone, name), ordered in freed.items():
+        for zone, name, ordered in off_floor:
             if name in lost and zone in self._zones and self._was_in(neighbours, lost[name], zone, ordered):
                 self._from_zones[name] = max(self._from_zones.get(name, -1), ordered)
         for name, ordered in self._from_zones.items():
@@ -84,12 +86,11 @@ class TakenOutRobots:
             neighbours.liveness.wait_to_be_heard(tick)
 
     def _vouch(self, neighbours: Neighbours, robot: int, ordered: int, tick: int) -> None:
-        """Date the robot's last sign of life just before the order, once that can grant it no motion.
+        """Date the robot's last sign of life just before the order.
 
         Echoes carry that tick to robots that restart later, which can then apply the order without doubt.
         """
-        if tick > ordered + 2 * self._config.lost_after:
-            neighbours.lease.last[robot] = max(neighbours.lease.last[robot], ordered - 1)
+        neighbours.lease.presume_alive(robot, ordered - 1, tick)
 
 
 def _is_confirmed(neighbours: Neighbours, robot: int, ordered: int, tick: int) -> bool:

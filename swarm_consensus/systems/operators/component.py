@@ -189,7 +189,7 @@ class OperatorsComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
-        self._taken_out.update(context.neighbours, context.tick)
+        self._taken_out.update(context.neighbours, context.tick, self.desk.machine.zones.off_floor)
         self._goal.observe(context)
         if self._robot.config.teammates is not None:  # robots with scanners drive on in dead spots
             itself = bits_of([self._robot.config.index]) if context.is_unheard else 0
@@ -197,7 +197,7 @@ class OperatorsComponent(SystemComponent):
 
     def observe_fleet(self, context: TickContext) -> None:
         self._present = context.neighbours.liveness.present
-        self._taken_out.update(context.neighbours, context.tick)
+        self._taken_out.update(context.neighbours, context.tick, self.desk.machine.zones.off_floor)
 
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         return self._goal.adjust(situation, preferred)

@@ -112,6 +112,8 @@ class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
     zone: Annotated[str, Meta(max_length=64)]
     robots: tuple[Annotated[str, Meta(max_length=64)], ...] = ()  # `free`: those that were taken out of it
     tick: Count | None = None  # of the robots' clocks, at which it was given; None: when it was signed
+    # `free`: a robot that failed inside the zone is off the floor. An order of version 0.5.0 frees only its place.
+    is_off_floor: bool = False
 
     def title(self, action: str) -> str:
         """Return the name of the order in its ruling."""
@@ -183,7 +185,7 @@ def args_of(given: Order) -> OrderArgs | None:
 def dated(given: Order, tick: int) -> Order:
     """Return an order about a zone with the tick at which it was given, and any other order unchanged."""
     args = args_of(given)
-    return order(given.action, ZoneArgs(args.zone, args.robots, tick)) if isinstance(args, ZoneArgs) else given
+    return order(given.action, replace(args, tick=tick)) if isinstance(args, ZoneArgs) else given
 
 
 def task_in(given: Order) -> str | None:

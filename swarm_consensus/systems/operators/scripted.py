@@ -71,7 +71,8 @@ def body_of(
         return _role_change(command, swarm, expires)
     to = [names.index(name) for label in command.to for name in members(label, names)] if command.to else None
     if action in ZONE_ORDERS:
-        return order(action, ZoneArgs(command.zone or "", tuple([names[robot] for robot in to or ()])))
+        robots = tuple([names[robot] for robot in to or ()])
+        return order(action, ZoneArgs(command.zone or "", robots, is_off_floor=bool(robots)))
     if action == "behaviour":
         return _behaviour_order(command, names, to)
     if action in _FOR_ALL:

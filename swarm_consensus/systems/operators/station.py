@@ -306,7 +306,7 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
         case "close" | "reopen", [zone]:
             return order(action, ZoneArgs(zone))
         case "free", [] | [_] if robots:
-            return order(action, ZoneArgs("".join(given), tuple([names[robot] for robot in robots])))
+            return order(action, ZoneArgs("".join(given), tuple([names[robot] for robot in robots]), is_off_floor=True))
         case "formation", [_, *_]:
             return order("formation", Form([_place(each) for each in given]))
         case "fence", [*corners, band] if ".." in band:

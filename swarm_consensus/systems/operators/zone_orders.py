@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import try_decode
 from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.admission.taken_out import FreedPlaces
 from swarm_consensus.robot.disk import CLOSED_ZONES_FILE, Disk
 from swarm_consensus.systems.operators.order_syntax import ZoneArgs
 from swarm_consensus.systems.operators.roles import CLOSE, FREE, REOPEN
@@ -35,7 +36,8 @@ class ZoneOrders(msgspec.Struct, array_like=True, frozen=True):
 
     closed: dict[str, ZoneSwitch] = {}
     reopened: dict[str, ZoneSwitch] = {}
-    freed: tuple[tuple[str, str, int], ...] = ()  # zone, robot and tick
+    freed: FreedPlaces = ()
+    off_floor: FreedPlaces = ()  # by those of the orders that say `is_off_floor`
 
     def denial(self, action: str, zone: str, tick: int) -> str:
         """Return why an order that was given at a tick is denied, or ''. Within one tick, `close` prevails."""
@@ -50,10 +52,8 @@ class ZoneOrders(msgspec.Struct, array_like=True, frozen=True):
     def after(self, action: str, args: ZoneArgs, tick: int, author: str) -> ZoneOrders:
         """Return the state after an order that has no `denial`."""
         if action == FREE:
-            freed = {(zone, robot): at for zone, robot, at in self.freed}
-            for robot in args.robots:
-                freed[args.zone, robot] = max(tick, freed.pop((args.zone, robot), 0))
-            return replace(self, freed=tuple([(*place, at) for place, at in freed.items()][-REMEMBERED:]))
+            off_floor = _with_order(self.off_floor, args, tick) if args.is_off_floor else self.off_floor
+            return replace(self, freed=_with_order(self.freed, args, tick), off_floor=off_floor)
         closed, reopened = dict(self.closed), dict(self.reopened)
         last = closed.pop(args.zone, None) or reopened.pop(args.zone, None)
         newest = last if last is not None and last.tick > tick else ZoneSwitch(tick, author)
@@ -70,6 +70,13 @@ class ZoneOrders(msgspec.Struct, array_like=True, frozen=True):
             for switches in (self.closed, self.reopened)
         ]
         return replace(self, closed=closed, reopened=reopened)
+
+
+def _with_order(places: FreedPlaces, args: ZoneArgs, tick: int) -> FreedPlaces:
+    freed = {(zone, robot): at for zone, robot, at in places}
+    for robot in args.robots:
+        freed[args.zone, robot] = max(tick, freed.pop((args.zone, robot), 0))
+    return tuple([(*place, at) for place, at in freed.items()][-REMEMBERED:])
 
 
 class ZoneFollower:

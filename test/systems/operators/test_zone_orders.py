@@ -23,7 +23,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.operators import zone_orders
 from swarm_consensus.systems.operators.commands import Commands, bring, read_line
 from swarm_consensus.systems.operators.order_syntax import ZoneArgs, order
-from swarm_consensus.systems.operators.roles import Body, Revoke, ruling_of, sign
+from swarm_consensus.systems.operators.roles import Body, Order, Revoke, ruling_of, sign
 from swarm_consensus.systems.operators.station import desk
 from swarm_consensus.systems.operators.zone_orders import ZoneFollower, ZoneOrders
 
@@ -73,6 +73,16 @@ def test_a_delayed_order_counts_from_its_signature() -> None:
     log.give(about("free"), NOW + 30, BOB, NOW + 2)
     log.give(about("free", NOW), NOW + 40, BOB, NOW + 40)  # an older one that was signed again
     assert log.machine.zones.freed == (("room", "a", NOW + 2),)
+
+
+def test_a_stored_free_of_version_0_5_0_frees_only_the_place_in_its_zone() -> None:
+    log = RestoredLog()
+    log.give(Order("free", msgspec.msgpack.encode(["room", ["a"], NOW])), NOW, BOB, NOW)
+    log.give(order("free", ZoneArgs("room", ("b",), NOW, is_off_floor=True)), NOW + 1, BOB, NOW + 1)
+    assert log.machine.zones.freed == (("room", "a", NOW), ("room", "b", NOW))
+    assert log.machine.zones.off_floor == (("room", "b", NOW),)
+    stored = msgspec.msgpack.encode([{}, {}, [["room", "a", NOW]]])
+    assert msgspec.msgpack.decode(stored, type=ZoneOrders).off_floor == ()
 
 
 def test_a_closure_outlasts_its_author_but_its_false_date_does_not() -> None:
