@@ -169,6 +169,14 @@ def test_open_space_that_a_scanner_cannot_tell_from_being_covered_is_a_warning(w
     assert ("covered scanner" in " ".join(progress_warnings(parsed(world), "w"))) == warns
 
 
+@pytest.mark.parametrize(("height", "warns"), [(0.2, True), (3.0, False)])
+def test_a_drone_needs_an_obstacle_in_range_that_reaches_its_altitudes(height: float, warns: bool) -> None:
+    world = hall({}) | {"obstacles": [box(-2, -2, -1, 2, height_m=height)]}
+    world["vehicles"] = {"mine": {"kind": "multirotor", "scanner": {"range_m": 12, "no_return": "never"}}}
+    world["robots"] = [{"name": "a", "vehicle": "mine", "position_m": [0, 0, 1]}]
+    assert ("covered scanner" in " ".join(progress_warnings(parsed(world), "w"))) == warns
+
+
 @pytest.mark.slow
 def test_a_failed_verdict_says_why_a_robot_has_stopped_in_open_space() -> None:
     verdict = Simulation(hall({"like": "lds_01"}) | {"expect": {"arrived_within_m": 0.5}}).run()

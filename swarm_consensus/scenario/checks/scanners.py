@@ -104,11 +104,12 @@ def _reach_problems(path: str, scanner: ScannerModel, needed: float) -> Iterator
 
 
 def open_space_warnings(scenario: Scenario) -> Iterator[str]:
-    """Warn of places where a rover's scanner gets no return, if its driver then publishes what a dead one does."""
+    """Warn of places where a scanner gets no return, if its driver then publishes what a dead one does."""
     for name in dict.fromkeys(entry.vehicle for entry in scenario.robots):
-        for path, _, scanner in _scanners(scenario, name) if model_of(scenario, name).dims == 2 else ():
+        lowest = scenario.altitude_m[0] if model_of(scenario, name).dims == 3 else 0.0  # m, of its scan plane
+        for path, _, scanner in _scanners(scenario, name):
             is_ambiguous = scanner.like != "hokuyo_ust" and (scanner.like or scanner.no_return != "inf")
-            for x, y in _open_places(scenario, scanner.range)[:1] if is_ambiguous else ():
+            for x, y in _open_places(scenario, scanner.range, lowest)[:1] if is_ambiguous else ():
                 yield (
                     f"{path} reaches {scanner.range:g} m, and no obstacle is that near [{x:.1f}, {y:.1f}]: a robot "
                     "there cannot tell open space from a covered scanner, so it stops until something comes into "
@@ -116,10 +117,10 @@ def open_space_warnings(scenario: Scenario) -> Iterator[str]:
                 )
 
 
-def _open_places(scenario: Scenario, reach: float) -> Array:
-    """Return sampled free points that are farther than `reach`, m, from every solid obstacle, (k, 2) m."""
+def _open_places(scenario: Scenario, reach: float, height: float) -> Array:
+    """Return sampled free points that are farther than `reach` from every solid obstacle of a `height`; (k, 2) m."""
     points = free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, _SAMPLES)
-    walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in solids(scenario)])
+    walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in solids(scenario) if wall.height >= height])
     return np.delete(points, walls.query_nearest(shapely.points(points), max_distance=reach)[0], axis=0)
 
 
