@@ -33,12 +33,16 @@ class LaneMap:
         walls = [wall.polygon for wall in planning_walls(config)]
         self._layout = layout_of(zones_of(scenario, model.speed), model.speed, zone_clearance(model))
         self._plain = planner_for(walls, fence_corners(scenario.bounds_m), wall_clearance(config))
-        self._circuit = Circuit(self._plain.free, self._layout)
+        self.traffic = ZoneTraffic(self._layout)
         self._held: dict[tuple[float, ...], bool] = {}
 
     @cached_property
     def _directed(self) -> ShortestPaths:
-        return self._plain.among_zones(ZoneTraffic(self._layout))
+        return self._plain.among_zones(self.traffic) if self._layout.zones else self._plain
+
+    @cached_property
+    def _circuit(self) -> Circuit:
+        return Circuit(self._plain.free, self._layout)
 
     def _is_on_circuit(self, point: Sequence[float]) -> bool:
         if (key := tuple(point)) not in self._held:
@@ -47,6 +51,10 @@ class LaneMap:
 
     def _free(self, point: Sequence[float]) -> Array:
         return self._plain.nearest_free_point(np.array(point[:2], dtype=float))
+
+    def way(self, start: Sequence[float], goal: Sequence[float]) -> Array:
+        """Return the corners of the path that a robot takes between two points, (k, 2) m."""
+        return self._directed.way(self._free(start), self._free(goal))
 
     def leads(self, start: Sequence[float], goal: Sequence[float]) -> bool:
         is_proven = self._is_on_circuit(start) and self._is_on_circuit(goal)

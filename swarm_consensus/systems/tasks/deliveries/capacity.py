@@ -1,4 +1,4 @@
-"""The bottleneck of a site for the orders of its world file, as ``swarm check`` prints it."""
+"""An estimate of the bottleneck of a site for the orders of its world file, as ``swarm check`` prints it."""
 
 from __future__ import annotations
 
@@ -9,19 +9,12 @@ from itertools import pairwise
 
 import numpy as np
 
-from swarm_consensus.motion.planning.passage import planning_walls
-from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
-from swarm_consensus.motion.planning.zone_costs import PASSAGE_S, ZoneTraffic, layout_of
-from swarm_consensus.safety.clearances import wall_clearance
-from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import zone_clearance
-from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.paths import SiteConfig
+from swarm_consensus.motion.planning.zone_costs import PASSAGE_S
 from swarm_consensus.scenario.zones import zones_of
 from swarm_consensus.systems.tasks.deliveries.queues import occupancy
 from swarm_consensus.systems.tasks.interface.site import TaskSite
 from swarm_consensus.systems.tasks.model.texts import printable
+from swarm_consensus.systems.zones.checks import LaneMap
 from swarm_consensus.utilities.arrays import Array, length
 
 _SAMPLE = 20  # orders, spread over the file
@@ -38,28 +31,20 @@ def bottleneck(site: TaskSite) -> Iterator[str]:
     sample = [orders[index] for index in np.unique(np.linspace(0, len(orders) - 1, _SAMPLE).astype(int))]
     stops = [stop for task in sample for stop in task.stops]
     zones = zones_of(scenario, model.speed)
-    traffic = ZoneTraffic(layout_of(zones, model.speed, zone_clearance(model))) if zones else None
-    paths, fleet = _planner(scenario, model, traffic), f"the fleet of {len(rovers)}"
+    lanes, fleet = LaneMap(scenario, model), f"the fleet of {len(rovers)}"
 
     @cache
     def way(start: str, end: str) -> Array:
-        return paths.way(*[paths.nearest_free_point(np.array(places[name].at_m[:2], float)) for name in (start, end)])
+        return lanes.way(places[start].at_m, places[end].at_m)
 
     busy = defaultdict[str, float](float)  # s, by resource
     for before, stop in pairwise([stops[-1], *stops]):
         path, at_station = way(before.place, stop.place), occupancy(stop.stay_s, places[stop.place].approach_m or 0.0)
         busy[f"the station {printable(stop.place)}"] += at_station
         busy[fleet] += (at_station + float(length(np.diff(path, axis=0)).sum()) / model.speed) / len(rovers)
-        for zone in () if traffic is None else traffic.limited_on(path):
+        for zone in lanes.traffic.limited_on(path) if zones else ():
             busy[f"the zone {printable(zones[zone].name)}"] += PASSAGE_S / zones[zone].capacity
     rates = sorted([(round(3600.0 * len(sample) / seconds), name) for name, seconds in busy.items() if seconds])
     then = "".join(f"; next is {name}, with {rate}" for rate, name in rates[1:2])
     for rate, name in rates[:1]:
-        yield f"the bottleneck is {name}: at most {rate} of these orders per hour, without their actions{then}"
-
-
-def _planner(scenario: Scenario, model: VehicleModel, traffic: ZoneTraffic | None) -> ShortestPaths:
-    config = SiteConfig(scenario, model)
-    walls = [wall.polygon for wall in planning_walls(config)]
-    plain = planner_for(walls, fence_corners(scenario.bounds_m), wall_clearance(config))
-    return plain if traffic is None else plain.among_zones(traffic)
+        yield f"the estimated bottleneck is {name}: about {rate} of these orders per hour, without their actions{then}"

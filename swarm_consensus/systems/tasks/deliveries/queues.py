@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple, TypeAlias
@@ -17,6 +18,7 @@ from swarm_consensus.systems.tasks.model.task import TaskStop
 
 MANOEUVRE_S = 8.0  # in which a rover lines up with a corridor, comes to rest, and turns away afterwards
 _SPREAD = 0.3  # error of a forecast, as a share of the time until then
+_NEAREST = 4  # arrivals before its own at a station, and as many after it, that a robot counts
 _Station: TypeAlias = tuple[int, int]  # cm
 
 
@@ -48,6 +50,8 @@ class StationQueues:
             begins = self._travel((100.0 * x, 100.0 * y), visits[0].station)
             for visit in visits:
                 self._arrivals[visit.station].append((begins + visit.after, visit.lasts))
+        for arrivals in self._arrivals.values():
+            arrivals.sort()
 
     def forecasts(self, offers: Sequence[TaskOffer]) -> list[TaskForecast]:
         """A bid counts only if the better ones have gone to other robots, so it queues behind those at its station."""
@@ -66,7 +70,9 @@ class StationQueues:
         """Return the expected time for which this robot waits for others, or they wait for it, s."""
         total = 0.0
         for station, after, lasts in visits:
-            for other, theirs in self._arrivals.get(station, ()) if lasts else ():
+            arrivals = self._arrivals.get(station, []) if lasts else []
+            own = bisect(arrivals, (begins + after, 0.0))
+            for other, theirs in arrivals[max(own - _NEAREST, 0) : own + _NEAREST]:
                 occupied = 0.5 * (lasts + theirs)
                 width = occupied + _SPREAD * (begins + after)
                 total += occupied * occupied / width * max(1.0 - abs(begins + after - other) / width, 0.0)

@@ -21,8 +21,9 @@ from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD
 
 _LOG = logging.getLogger(__name__)
 _REQUIRED = ("name", "from", "to")
-_MISSPELT = (*_REQUIRED, "priority", "robots")  # a similar name is refused; `due` or `due_date` only gets a note
-_COLUMNS = (*_MISSPELT, "due_s")
+# A name that is similar to one of these is refused; `due` or `due_date` only gets a note.
+_SPELL_CHECKED = (*_REQUIRED, "priority", "robots")
+_COLUMNS = (*_SPELL_CHECKED, "due_s")
 _DATA = "data."
 _MOST_COLUMNS = 16_384  # as in Excel
 _ENCODE = "save it as CSV UTF-8, or name its encoding, as in --encoding cp1252 (Western), cp1250 or cp1251"
@@ -124,8 +125,8 @@ def _meant(column: str, header: set[str]) -> str:
     """Return the known column of which an unknown one is probably a misspelling, or ''."""
     if re.match(r"(data|d[at]{2,4}(?=\.)|date(?=\.))([\W_]|$)", column):
         return f"{_DATA}KEY"
-    absent = [each for each in _MISSPELT if each not in header]
-    near = get_close_matches(column[:40], absent, 1, 0.65) or get_close_matches(column[:40], _MISSPELT, 1, 0.8)
+    absent = [each for each in _SPELL_CHECKED if each not in header]
+    near = get_close_matches(column[:40], absent, 1, 0.65) or get_close_matches(column[:40], _SPELL_CHECKED, 1, 0.8)
     return next(iter(near or [each for each in absent if each not in _REQUIRED and each[:5] in column]), "")
 
 

@@ -110,7 +110,7 @@ def test_the_time_account_covers_every_second_and_names_the_losses():
 
 @pytest.mark.parametrize(
     ("stay_s", "words"),
-    [(0.0, "the zone door: at most 180 of these orders"), (60.0, "the station east: at most 60 of these orders")],
+    [(0.0, "the zone door: about 180 of these orders"), (60.0, "the station east: about 60 of these orders")],
 )
 def test_check_names_the_bottleneck(stay_s, words):
     # Each order passes the door twice, at 10 s per passage.
