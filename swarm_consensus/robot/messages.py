@@ -249,7 +249,7 @@ class Status:
             return f"{self.detail} is unreachable"
         if self.reason is Reason.NO_INPUT:
             return self.errand
-        return (self.errand or "arrived") if self.reason is Reason.ARRIVED else self.mode
+        return (self.detail or "arrived") if self.reason is Reason.ARRIVED else self.mode
 
     @property
     def is_stopped(self) -> bool:

@@ -52,7 +52,7 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         status.faulty = cause.reason is Reason.FAULT
     elif robot.config.is_computer:
         status.reason = Reason.ARRIVED
-        status.errand = _COMPUTER
+        status.detail = _COMPUTER
     elif life.state is LifeState.IN_SWARM:
         _report_progress(status, robot)
     if shield.filter.margin is not None or shield.filter.body is not None or shield.zones is not None:
