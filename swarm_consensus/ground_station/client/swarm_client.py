@@ -43,7 +43,7 @@ from swarm_consensus.systems.tasks.public import (
     OpenTask,
     StoredTask,
     TaskBoard,
-    TaskCourse,
+    TaskDetails,
     TaskEvent,
     TaskOutcome,
     TaskState,
@@ -185,8 +185,8 @@ class SwarmClient:
         if found.task is None or not found.is_certain:
             ruling = yield from self._batches.submit(task)
             if ruling.allowed:
-                course = TaskCourse(task.priority, task.stops, 0, task.data, task.due_s)
-                return Submitted(self._state(TaskSummary(task.name, "waiting", course=course)), True)
+                details = TaskDetails(task.priority, task.stops, 0, task.data, task.due_s)
+                return Submitted(self._state(TaskSummary(task.name, "waiting", details=details)), True)
             found = yield from self._look_up(task.name, ruling.index)
         if found.task is None:
             assert ruling is not None

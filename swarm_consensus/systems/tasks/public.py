@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.model.actions import ExecutorAnswer, TaskAction
     from swarm_consensus.systems.tasks.model.commands import TASKS
     from swarm_consensus.systems.tasks.model.events import TaskEvent, read_event
-    from swarm_consensus.systems.tasks.model.parts import OpenTask, Part, TaskCourse, TaskOutcome
+    from swarm_consensus.systems.tasks.model.parts import OpenTask, Part, TaskDetails, TaskOutcome
     from swarm_consensus.systems.tasks.model.schema import TaskSpec
     from swarm_consensus.systems.tasks.model.status import TaskStatus
     from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, content_of

@@ -31,7 +31,7 @@ from swarm_consensus.systems.tasks.model.commands import (
     read,
 )
 from swarm_consensus.systems.tasks.model.events import KINDS, EventKind, StoredEvent
-from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, Ending, OpenTask, Part, TaskCourse, TaskOutcome
+from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, Ending, OpenTask, Part, TaskDetails, TaskOutcome
 from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
@@ -52,7 +52,7 @@ class _BoardState(msgspec.Struct, array_like=True):
     tick: int = 0
     loads: dict[str, str] = {}
     history: tuple[int, int, int, int] = (0, 0, 0, 0)  # epoch, first_recorded, events, and the time of the last command
-    courses: dict[int, TaskCourse] = {}
+    details: dict[int, TaskDetails] = {}
 
 
 _state_decoder = msgspec.msgpack.Decoder(_BoardState)
@@ -86,7 +86,7 @@ class TaskBoard:
         By robot, the name of the task whose load it may have on board. The task may have ended.
     outcomes
         The latest, oldest first.
-    courses
+    details
         Of those tasks, by number, unless a version up to 0.5.0 has stored their outcomes in a snapshot.
     now
         The tick of the latest command.
@@ -117,7 +117,7 @@ class TaskBoard:
         self._token = state.token
         self.counts = state.counts
         self.outcomes = state.outcomes
-        self.courses = state.courses
+        self.details = state.details
         self.open: dict[int, OpenTask] = {}
         self.named: dict[str, OpenTask] = {}
         self.loss_sensitive: dict[int, OpenTask] = {}
@@ -364,8 +364,8 @@ class TaskBoard:
         entry.parts.remove(part)
         if not entry.parts:
             self._finish(entry, part.robot)
-            course = self.courses[entry.number]
-            self.courses[entry.number] = replace(course, served=min(course.served, part.start))
+            details = self.details[entry.number]
+            self.details[entry.number] = replace(details, served=min(details.served, part.start))
 
     def _finish(self, entry: OpenTask, robot: str) -> None:
         """End a task of which no work is left."""
@@ -396,9 +396,9 @@ class TaskBoard:
             ending == "done" and place is None and bool(entry.gaps),
         )
         self.outcomes = [*self.outcomes, outcome][-KEPT:]
-        self.courses[entry.number] = entry.course(self.now)
-        if len(self.courses) > KEPT:
-            del self.courses[next(iter(self.courses))]
+        self.details[entry.number] = entry.details(self.now)
+        if len(self.details) > KEPT:
+            del self.details[next(iter(self.details))]
         self.counts[ending] += 1
         self.on_change(self._index, outcome.name, ending, outcome)
         self._emit(ending, entry, robot, why)
@@ -409,7 +409,7 @@ class TaskBoard:
         entries, filed = list(self.open.values()), list(self._filed)
         state = _BoardState(self.submitted, self._token, self.counts, entries, self.outcomes, filed, self.tick)
         history = self.epoch, self.first_recorded, self.events, self.now
-        return msgspec.msgpack.encode(replace(state, loads=self.loads, history=history, courses=self.courses))
+        return msgspec.msgpack.encode(replace(state, loads=self.loads, history=history, details=self.details))
 
     def restore(self, state: bytes) -> None:
         self._take(_state_decoder.decode(state))

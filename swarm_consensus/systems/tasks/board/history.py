@@ -39,7 +39,7 @@ class Lookup(msgspec.Struct, array_like=True, frozen=True):
         """Leave out the stops if the answer would take more than `room` bytes."""
         if self.task is None or len(msgspec.msgpack.encode(self)) <= room:
             return self
-        return replace(self, task=replace(self.task, course=replace(self.task.course, stops=())), lacks_stops=True)
+        return replace(self, task=replace(self.task, details=replace(self.task.details, stops=())), lacks_stops=True)
 
 
 class EventsPage(msgspec.Struct, array_like=True, frozen=True):

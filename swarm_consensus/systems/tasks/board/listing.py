@@ -38,7 +38,7 @@ from swarm_consensus.systems.tasks.model.commands import (
     Update,
     read,
 )
-from swarm_consensus.systems.tasks.model.parts import OpenTask, TaskCourse
+from swarm_consensus.systems.tasks.model.parts import OpenTask, TaskDetails
 from swarm_consensus.systems.tasks.model.schema import StopSpec
 from swarm_consensus.systems.tasks.model.task_data import read_data
 from swarm_consensus.systems.tasks.model.texts import at, printable
@@ -70,13 +70,13 @@ def rows(board: TaskBoard, rate: int = 0, now: float | None = None) -> list[Task
 
     `left_s` needs the `rate` of the robots' ticks, Hz. `now` is their time, s; by default that of the last command.
     """
-    found = [(row_of(entry), entry.course()) for entry in board.open.values()]
+    found = [(row_of(entry), entry.details()) for entry in board.open.values()]
     for each in reversed(board.outcomes):
-        course = board.courses.get(each.number, TaskCourse())
-        row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"), due_s=course.due_s or None)
-        found.append((_explained(row, each.robot, each.place, each.why), course))
+        details = board.details.get(each.number, TaskDetails())
+        row = TaskRow(each.name, each.ending, share_done=float(each.ending == "done"), due_s=details.due_s or None)
+        found.append((_explained(row, each.robot, each.place, each.why), details))
     return [
-        _timed(row, course, rate, board.now / rate if now is None else now) if rate else row for row, course in found
+        _timed(row, details, rate, board.now / rate if now is None else now) if rate else row for row, details in found
     ]
 
 
@@ -91,8 +91,8 @@ def row_of(entry: OpenTask) -> TaskRow:
     return _explained(row, part.robot, part.place, part.stranded) if part.stranded else row
 
 
-def _timed(row: TaskRow, course: TaskCourse, rate: int, now: float) -> TaskRow:
-    left = course.time_left(rate, now)
+def _timed(row: TaskRow, details: TaskDetails, rate: int, now: float) -> TaskRow:
+    left = details.time_left(rate, now)
     return row if left is None else msgspec.structs.replace(row, left_s=math.floor(left))
 
 

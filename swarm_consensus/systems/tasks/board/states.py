@@ -8,7 +8,7 @@ import msgspec
 
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.kinds import share_done
-from swarm_consensus.systems.tasks.model.parts import OpenTask, TaskCourse, TaskOutcome
+from swarm_consensus.systems.tasks.model.parts import OpenTask, TaskDetails, TaskOutcome
 from swarm_consensus.systems.tasks.model.schema import StopSpec
 from swarm_consensus.systems.tasks.model.task import TaskStop
 from swarm_consensus.systems.tasks.model.task_data import read_data
@@ -47,23 +47,23 @@ class TaskSummary(msgspec.Struct, array_like=True, frozen=True):
     robots: tuple[str, ...] = ()
     share_done: float = 0.0
     reason: str = ""
-    course: TaskCourse = TaskCourse()
+    details: TaskDetails = TaskDetails()
 
 
 def summary_of(board: TaskBoard, task: OpenTask | TaskOutcome) -> TaskSummary:
     if isinstance(task, TaskOutcome):
-        robots, course = tuple(filter(None, [task.robot])), board.courses.get(task.number, TaskCourse())
-        return TaskSummary(task.name, task.ending, robots, float(task.ending == "done"), task.why, course)
+        robots, details = tuple(filter(None, [task.robot])), board.details.get(task.number, TaskDetails())
+        return TaskSummary(task.name, task.ending, robots, float(task.ending == "done"), task.why, details)
     robots = tuple([part.robot for part in task.parts if part.robot][:_OWNERS])
     share, why = round(share_done(task), 3), task.parts[0].stranded
-    return TaskSummary(task.task.name, task.state, robots, share, why, task.course())
+    return TaskSummary(task.task.name, task.state, robots, share, why, task.details())
 
 
 def state_of(task: TaskSummary, rate: int, now: float) -> TaskState:
     """`rate` is that of the robots' ticks, Hz, and `now` the time of their clock, s."""
-    course = task.course
+    details = task.details
     submitted, assigned, ended = [
-        round(e / rate, 3) if e else None for e in (course.submitted, course.assigned, course.ended)
+        round(e / rate, 3) if e else None for e in (details.submitted, details.assigned, details.ended)
     ]
     return TaskState(
         task.name,
@@ -71,15 +71,15 @@ def state_of(task: TaskSummary, rate: int, now: float) -> TaskState:
         task.robots,
         task.share_done,
         task.reason,
-        read_data(course.data),
-        course.priority,
-        list(map(spec_of, course.stops)),
-        course.served,
+        read_data(details.data),
+        details.priority,
+        list(map(spec_of, details.stops)),
+        details.served,
         submitted,
         assigned,
         ended,
-        course.due_s or None,
-        (course.time_left(rate, now) or 0.0) < 0.0,
+        details.due_s or None,
+        (details.time_left(rate, now) or 0.0) < 0.0,
     )
 
 

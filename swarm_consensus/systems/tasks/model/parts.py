@@ -35,7 +35,7 @@ class Part(msgspec.Struct, array_like=True, omit_defaults=True):
     taken_by: str = ""  # a lost drone that has photographed it
 
 
-class TaskCourse(msgspec.Struct, array_like=True, frozen=True):
+class TaskDetails(msgspec.Struct, array_like=True, frozen=True):
     """What a task was to do, and when. It is kept beside the outcome. Times are ticks, and 0 if unknown."""
 
     priority: int = 0
@@ -67,10 +67,10 @@ class OpenTask(msgspec.Struct, array_like=True):
     submitted: int = 0  # tick; 0 if a version up to 0.5.0 has stored the task in a snapshot
     assigned: int = 0  # tick at which a robot first got it
 
-    def course(self, ended: int = 0) -> TaskCourse:
+    def details(self, ended: int = 0) -> TaskDetails:
         task = self.task
         served = min([len(task.stops), *[part.start for part in self.parts]])
-        return TaskCourse(
+        return TaskDetails(
             task.priority, task.stops, served, task.data, task.due_s, self.submitted, self.assigned, ended
         )
 

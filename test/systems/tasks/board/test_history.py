@@ -41,7 +41,7 @@ def test_a_name_is_remembered_after_a_restart_but_is_in_no_snapshot():
     history.flush()
     assert (
         len(board.snapshot()) < size + 4 * KEPT
-    )  # the number of each outcome and each course takes up to 2 bytes more
+    )  # the number of each outcome and each task's details takes up to 2 bytes more
     restarted = TaskHistory(again := TaskBoard(), disk)
     again.restore(board.snapshot())
     found = restarted.look_up("1000")
@@ -148,14 +148,14 @@ def test_a_repetition_on_the_topic_gets_the_state_and_other_content_is_refused()
         assert "choose another" in reply(delivery("a", priority=1))["reason"]
 
 
-def test_a_snapshot_keeps_the_courses_of_the_latest_outcomes_and_an_older_one_opens_without() -> None:
+def test_a_snapshot_keeps_the_details_of_the_latest_outcomes_and_an_older_one_opens_without() -> None:
     board = TaskBoard()
     for number in range(KEPT + 1):
         board.apply(0, pack(Submit((replace(task(str(number)), data='{"a":1}', due_s=2),), tick=50 * number)))
         board.apply(0, pack(Cancel(str(number), 50 * number + 35)))  # 1.5 s late at 10 Hz
     again = board_from(board.snapshot())
-    newest = again.courses[again.outcomes[-1].number]
-    assert (len(again.courses), newest.data, rows(again, 10, 1e6)[0].left_s) == (KEPT, '{"a":1}', -2)
+    newest = again.details[again.outcomes[-1].number]
+    assert (len(again.details), newest.data, rows(again, 10, 1e6)[0].left_s) == (KEPT, '{"a":1}', -2)
     assert rows(again)[0].data == {}  # as released programs expect of a task that has ended
     older = board_from(msgspec.msgpack.encode(msgspec.msgpack.decode(board.snapshot(), strict=False)[:-1]))
     assert (rows(older, 10)[0].state, rows(older, 10)[0].left_s) == ("cancelled", None)
