@@ -50,13 +50,11 @@ class TasksSystem(System):
     def status_judges(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[Any]:
         """Yield the evaluators that need no ground truth, and so also serve flight records."""
         from swarm_consensus.systems.tasks.deliveries.shift import ShiftJudge
-        from swarm_consensus.systems.tasks.deliveries.time_account import TimeAccountJudge
         from swarm_consensus.systems.tasks.evaluation.timeline import TimelineJudge
         from swarm_consensus.systems.tasks.surveys.evaluation.picture_judge import PictureJudge
 
         yield PictureJudge(scenario, [robot.model.dims == 3 for robot in robots])
-        yield ShiftJudge(scenario, [robot.name for robot in robots])
-        yield TimeAccountJudge(scenario, robots)
+        yield ShiftJudge(scenario, [robot.name for robot in robots], speeds=[robot.speed for robot in robots])
         yield TimelineJudge(scenario, robots)
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:

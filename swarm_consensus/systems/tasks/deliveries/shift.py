@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 import math
 from bisect import bisect_left
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -15,19 +15,16 @@ import numpy as np
 from swarm_consensus.evaluation.judge import Judge, Sheet
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_log.schema import Agreement
+from swarm_consensus.systems.tasks.deliveries.time_account import USES, TimeAccount
 from swarm_consensus.systems.tasks.model.parts import LEASE
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 from swarm_consensus.systems.tasks.model.texts import printable
 
 SLOWEST = 5  # orders whose time is broken down
-USES = ("driving", "waiting", "acting", "charging", "idle", "off")  # of a robot's time
 _CELLS = 60  # along the longer side of the map of waits
-_USE_OF = {"travelling": "driving", "surveying": "driving", "staying": "acting", "paused": "waiting"}
-_IN_TRAFFIC = (Reason.WAITING, Reason.BLOCKED, Reason.GIVING_WAY)
 
 
 @dataclass(slots=True)
@@ -44,15 +41,20 @@ class _Order:
 
 
 class ShiftJudge(Judge):
-    """A tick lasts `period`, s, or else as long as the robots'. `names` is the roster, which may grow."""
+    """A tick lasts `period`, s, or else as long as the robots'. `names` is the roster, which may grow.
 
-    def __init__(self, scenario: Scenario, names: Sequence[str], period: float = 0.0) -> None:
+    `speeds` are as for `TimeAccount`.
+    """
+
+    def __init__(
+        self, scenario: Scenario, names: Sequence[str], period: float = 0.0, speeds: Sequence[float] = ()
+    ) -> None:
         self.names = names
         self._period = period or 1.0 / scenario.control.rate_hz
         self._cell = float(np.ptp(fence_corners(scenario.bounds_m), axis=0).max()) / _CELLS  # m
         self._lease = LEASE * (scenario.agreement or Agreement()).election_s / self._period  # ticks
         self._ticks = 0
-        self._uses = defaultdict[int, Counter[str]](Counter)  # ticks, by robot
+        self._account = TimeAccount(scenario, self._period, speeds)
         self._waits = Counter[tuple[int, int]]()  # ticks, by cell
         self._submitted = [(0, 0)]  # the number of tasks so far, and the tick at which it was reached
         self._open: dict[int, _Order] = {}  # by number
@@ -73,10 +75,11 @@ class ShiftJudge(Judge):
             if status is None or report is None:
                 if self._ticks > self._keeps_until.get(robot, 0):
                     self._held.pop(robot, None)
+                self._account.add_off(robot)
                 self._spend(robot, "off", f"{self.names[robot]}, which held it and was off")
                 continue
             self._follow_board(robot, report)
-            use, cause = use_of(status, report)
+            use, cause = self._account.add(robot, status, report, self.names)
             self._spend(robot, use, cause)
             if use == "waiting" and report.task is not None and abs(status.reference).max() <= LARGEST:
                 self._waits[round(status.reference[0] / self._cell), round(status.reference[1] / self._cell)] += 1
@@ -108,7 +111,6 @@ class ShiftJudge(Judge):
         self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, order], key=self._lead)
 
     def _spend(self, robot: int, use: str, cause: str) -> None:
-        self._uses[robot][use] += 1
         order = self._open.get(self._held.get(robot, 0))
         if order is not None and order.holder == robot:
             order.spent["waiting" if use == "off" else use] += 1
@@ -120,16 +122,18 @@ class ShiftJudge(Judge):
 
     def metrics(self) -> dict[str, Any]:
         orders = heapq.nlargest(SLOWEST, [*self._slowest, *self._open.values()], key=self._lead)
+        account = self._account.metrics(self.names)
         if not orders:
-            return {}
+            return account
         median, high = np.percentile(self._leads, [50, 95]).round(1).tolist() if self._leads else (None, None)
-        shares = [{use: round(ticks[use] / ticks.total(), 3) for use in USES} for ticks in self._uses.values()]
+        shares = self._account.shares()
         return {
             "orders_per_hour": round(3600.0 * len(self._leads) / (self._ticks * self._period), 1),
             "lead_time_median_s": median,
             "lead_time_p95_s": high,
             "robot_time": [{"robot": name, **each} for name, each in zip(self.names, shares, strict=False)],
             "slowest_orders": [self._breakdown(order) for order in orders],
+            **account,
         }
 
     def _breakdown(self, order: _Order) -> dict[str, Any]:
@@ -147,19 +151,6 @@ class ShiftJudge(Judge):
             "task_waits": np.array(waits, dtype=float).reshape(-1, 3),
             "task_leads": np.array(self._leads, dtype=float),
         }
-
-
-def use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
-    """Return one of `USES`, and what the robot waits for."""
-    use = _USE_OF.get(report.activity, report.activity)
-    if use not in ("driving", "waiting"):
-        return use, ""
-    if status.reason in _IN_TRAFFIC:
-        silent = ", which was silent" * (status.detail in status.lost)
-        return "waiting", f"{status.detail or 'traffic'}{silent}"
-    if status.is_stopped or report.activity == "paused":
-        return "waiting", f"a stop: {status.reason.value}" if status.is_stopped else "an order"
-    return use, "the log" * (use == "waiting")
 
 
 def sheets(metrics: Mapping[str, Any]) -> Iterator[Sheet]:

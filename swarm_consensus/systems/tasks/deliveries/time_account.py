@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import Any
 
-from swarm_consensus.evaluation.judge import Judge, Sheet
+from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.robot.messages import SpeedRule, Status
 from swarm_consensus.safety.limits import kind_of_label
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.tasks.deliveries.shift import use_of
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 from swarm_consensus.systems.tasks.model.texts import printable
 
+USES = ("driving", "waiting", "acting", "charging", "idle", "off")  # of a robot's time
+_USE_OF = {"travelling": "driving", "surveying": "driving", "staying": "acting", "paused": "waiting"}
+_IN_TRAFFIC = (Reason.WAITING, Reason.BLOCKED, Reason.GIVING_WAY)
 DRIVING, DOCKING = "driving at full speed", "docking"
 _NEEDED = (DRIVING, DOCKING, "acting")  # also by a robot that never waits
 _WITHOUT_WORK = ("charging", "idle", "off")
@@ -24,50 +25,56 @@ _QUEUE = 5.0  # m from its stop, within which a robot that waits for another is 
 _COLUMNS = 8  # most robots that the table shows one by one
 
 
-class TimeAccountJudge(Judge):
-    """A second at 40 % of the speed limit counts as 0.4 s at full speed, and as 0.6 s that were lost to its cause."""
+class TimeAccount:
+    """A second at 40 % of the speed limit counts as 0.4 s at full speed, and as 0.6 s that were lost to its cause.
 
-    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        self._robots = robots
-        self._period = 1.0 / scenario.control.rate_hz
+    A sample lasts `period`, s. `speeds` are the robots' limits, m/s; a robot without one never counts as slowed.
+    """
+
+    def __init__(self, scenario: Scenario, period: float, speeds: Sequence[float]) -> None:
+        self._period = period
+        self._speeds = speeds
         self._zones = {f"zone {zone.name}" for zone in scenario.zones}  # as a status names them
-        self._names = {robot.name for robot in robots}
-        self._seconds = [defaultdict[str, float](float) for _ in robots]  # by use
+        self._seconds = defaultdict[int, defaultdict[tuple[str, str], float]](lambda: defaultdict(float))
         self._workers: set[int] = set()  # the robots that have held a task with stops
 
-    def look(self, record: TickRecord) -> None:
-        for robot, status in enumerate(record.status):
-            report, seconds = None if status is None else status.report_of(TaskStatus), self._seconds[robot]
-            if status is None or report is None:
-                seconds["off"] += self._period
-                continue
-            if report.task is not None and report.task.stops:
-                self._workers.add(robot)
-            use, cause = use_of(status, report)
-            if use == "driving" and status.speed_rule is not SpeedRule.CORRIDOR:
-                share = min((status.speed or 0.0) / self._robots[robot].speed, 1.0)
-                seconds[DRIVING] += share * self._period
-                seconds[f"slowed by {_slowing(status)}"] += (1.0 - share) * self._period
-            elif use == "waiting":
-                seconds[self._wait(status, report, cause)] += self._period
-            else:
-                seconds[DOCKING if use == "driving" else use] += self._period
+    def add_off(self, robot: int) -> None:
+        self._seconds[robot]["off", "off"] += self._period
 
-    def _wait(self, status: Status, report: TaskStatus, cause: str) -> str:
+    def add(self, robot: int, status: Status, report: TaskStatus, names: Container[str]) -> tuple[str, str]:
+        """Book a sample by its use and by its row in the account, and return its `use_of`. `names` is the roster."""
+        seconds, (use, cause) = self._seconds[robot], use_of(status, report)
+        if report.task is not None and report.task.stops:
+            self._workers.add(robot)
+        if use == "driving" and status.speed_rule is not SpeedRule.CORRIDOR:
+            share = min((status.speed or 0.0) / self._speeds[robot], 1.0) if robot < len(self._speeds) else 1.0
+            seconds[use, DRIVING] += share * self._period
+            seconds[use, f"slowed by {_slowing(status)}"] += (1.0 - share) * self._period
+        elif use == "waiting":
+            seconds[use, self._wait(status, report, cause, names)] += self._period
+        else:
+            seconds[use, DOCKING if use == "driving" else use] += self._period
+        return use, cause
+
+    def _wait(self, status: Status, report: TaskStatus, cause: str, names: Container[str]) -> str:
         if cause in self._zones:
             return f"queued at {cause}"
-        if cause not in self._names:
+        if cause not in names:
             return f"held up by {cause}"
         for stop in report.task.stops[report.progress :][:1] if report.task else ():
             if math.dist(stop.place()[:2], status.reference[:2]) < _QUEUE:
                 return f"queued at {stop.name or 'a stop'}"
         return "giving way"
 
-    def metrics(self) -> dict[str, Any]:
+    def shares(self) -> Iterator[dict[str, float]]:
+        """Yield the share of each of `USES` in each robot's time."""
+        for seconds in self._seconds.values():
+            whole = sum(seconds.values())
+            yield {use: round(sum([t for key, t in seconds.items() if key[0] == use]) / whole, 3) for use in USES}
+
+    def metrics(self, names: Sequence[str]) -> dict[str, Any]:
         account = {
-            self._robots[robot].name: {
-                use: round(time, 1) for use, time in self._seconds[robot].items() if time >= 0.05
-            }
+            names[robot]: {row: round(time, 1) for (_, row), time in self._seconds[robot].items() if time >= 0.05}
             for robot in sorted(self._workers)
         }
         totals = totals_of(account)
@@ -78,8 +85,17 @@ class TimeAccountJudge(Judge):
         return {"time_account_s": account, "needed_share": round(needed / at_work, 3)}
 
 
-def _rounded(seconds: Mapping[str, float]) -> dict[str, float]:
-    return {use: round(time, 1) for use, time in seconds.items() if round(time, 1)}
+def use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
+    """Return one of `USES`, and what the robot waits for."""
+    use = _USE_OF.get(report.activity, report.activity)
+    if use not in ("driving", "waiting"):
+        return use, ""
+    if status.reason in _IN_TRAFFIC:
+        silent = ", which was silent" * (status.detail in status.lost)
+        return "waiting", f"{status.detail or 'traffic'}{silent}"
+    if status.is_stopped or report.activity == "paused":
+        return "waiting", f"a stop: {status.reason.value}" if status.is_stopped else "an order"
+    return use, "the log" * (use == "waiting")
 
 
 def _slowing(status: Status) -> str:

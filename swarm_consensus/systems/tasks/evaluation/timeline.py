@@ -15,7 +15,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.tasks.board.kinds import kind_of
 from swarm_consensus.systems.tasks.board.listing import row_of
-from swarm_consensus.systems.tasks.deliveries.shift import use_of
+from swarm_consensus.systems.tasks.deliveries.time_account import use_of
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 from swarm_consensus.systems.tasks.model.status import Activity, TaskStatus
 from swarm_consensus.systems.tasks.model.task import TaskStop
