@@ -9,16 +9,16 @@ from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.computer import advance_computer, fault_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.messages import STOP, LifeState, Motors, Odometry, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.plugins.component import Subscriber, Switch, SystemComponent
+from swarm_consensus.robot.roles import role_of
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.status import status_of
-from swarm_consensus.robot.stops import first_stop, no_odometry
+from swarm_consensus.robot.stops import first_stop
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import spatial
@@ -56,6 +56,7 @@ class Agent:
         self.parts = Parts(config, storage, secrets, disk or MemoryDisk(), shield)
         self.config = self.parts.config
         self.neighbours = self.parts.neighbours
+        self._role = role_of(self.parts)
         self._given = TickInput(-1, None, ())  # of the last tick
         self._notes: tuple[tuple[int, Raw], ...] = ()  # for the behaviour, among its frames
         self._now: TickContext | None = None  # None until the robot has had a position
@@ -83,7 +84,7 @@ class Agent:
         if self._given.tick < 0:
             robot.switch_on(tick)
         self._given, admission.unready = given, self.unready
-        pose = None if self.config.is_computer else tracking.observe(given, admission.started)
+        pose = self._role.pose(given)
         self._notes = robot.radio.receive(given.frames, tick, robot.guidance.mission.topic)
         sortie.vehicle.observe(given, pose)
         is_apart = robot.neighbours.is_apart and admission.started  # after a restart it goes on without admission
@@ -104,11 +105,8 @@ class Agent:
         """Check the vehicle, and advance the state machines."""
         robot, given, tick, notes = self.parts, self._given, self._given.tick, self._notes
         shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
-        if self.config.is_computer:
-            advance_computer(robot, given)
-            return
         if not shield.is_placed:
-            sortie.boot(tick)
+            self._role.advance_unplaced(given)
             return
         tracking.check(given, sortie.control(), admission.started, sortie.orders.resumed)
         now = self._now = TickContext(given, shield, robot.neighbours, self.sensed, notes, self.decision.active)
@@ -131,10 +129,7 @@ class Agent:
         robot, now = self.parts, self._now
         guidance, shield, tracking = robot.guidance, robot.shield, robot.tracking
         if now is None:
-            is_computer = self.config.is_computer
-            self.decision = TickDecision(
-                fault_of(robot) if is_computer else no_odometry(robot) or robot.admission.leaves
-            )
+            self.decision = self._role.decide_unplaced()
             return STOP
 
         # Propose. Nothing here can break a guarantee.
@@ -150,7 +145,7 @@ class Agent:
 
     def _send(self) -> bytes:
         robot = self.parts
-        if self._now is None and not self.config.is_computer:
+        if self._now is None and not self._role.sends_unplaced:
             return b""
         topic = robot.guidance.mission.topic
         return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, self._given.tick)

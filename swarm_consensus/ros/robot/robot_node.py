@@ -33,7 +33,7 @@ service ``lock/*``      std_srvs/SetBool                   acquire or release a 
 
 With ``link:=udp``, datagrams replace ``rx`` and ``tx``; see `swarm_consensus.ros.link.radio_link`.
 On SIGINT or SIGTERM the node stops the vehicle, leaves the swarm and exits. A retired robot's node exits with status 0.
-A computer of ``agreement.computers`` runs the same node. It reads no sensor, and publishes no command and no marker.
+A computer of ``agreement.computers`` runs a `ComputerNode`. It reads no sensor, and publishes no command and no marker.
 The parameters are in `swarm_consensus.ros.robot.robot_parameters.PARAMETERS`.
 """
 
@@ -272,7 +272,7 @@ class RobotNode(GuardedNode):
     def _map_output(self) -> MapOutput | None:
         """Publish the discovered map if any robot has a scanner. In lockstep, the simulator does."""
         config = self._agent.config
-        if not self._real or config.is_computer or not any(peer.sees for peer in config.roster):
+        if not self._real or not any(peer.sees for peer in config.roster):
             return None
         from swarm_consensus.ros.discovered_map import MapOutput  # noqa: PLC0415 - not all robots have a scanner
 
@@ -310,10 +310,14 @@ class RobotNode(GuardedNode):
             if self.stopwatch.is_simulated and within_tick:  # normal before a simulation starts and in a pause
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
         self._seen = self._inputs.tick
-        unheard = "" if self._agent.config.is_computer else self._commands.check_subscribers()
+        unheard = self._driver_fault()
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
+
+    def _driver_fault(self) -> str:
+        """Return why no driver gets the commands, or ''."""
+        return self._commands.check_subscribers()
 
     def _watch_clock(self) -> None:
         """Stop the vehicle and keep up the status while the clock is behind the last tick, so that none can run."""
@@ -426,8 +430,7 @@ class RobotNode(GuardedNode):
             self.leave()
 
     def _send(self, response: TickOutput, tick: int) -> None:
-        if self._wants(self._commands.publisher) and not self._agent.config.is_computer:
-            self._send_command(self._gated(response.command, tick), tick)
+        self._drive(response.command, tick)
         if self.emulator is not None and response.frame:
             self.emulator.note_sent(response.frame)
         if self._sender is not None:
@@ -436,6 +439,10 @@ class RobotNode(GuardedNode):
             self.link.send(response.frame)
         elif self._tx is not None and self._wants(self._tx):  # even an empty frame: the simulator waits for it
             self._tx.publish(frame_to_ros(response.frame))
+
+    def _drive(self, command: VelocityCommand, tick: int) -> None:
+        if self._wants(self._commands.publisher):
+            self._send_command(self._gated(command, tick), tick)
 
     def _gated(self, command: VelocityCommand, tick: int) -> VelocityCommand:
         """Return what the shield lets through of a tick's command at this moment. Simulated time waits for the node."""
@@ -446,8 +453,7 @@ class RobotNode(GuardedNode):
         return self._agent.gated(command, now)
 
     def _send_command(self, command: VelocityCommand, tick: int) -> None:
-        if not self._agent.config.is_computer:
-            self._commands.send(command, tick, self._heading - self.frames.command_heading)
+        self._commands.send(command, tick, self._heading - self.frames.command_heading)
 
     def _report(self, status: Status, tick: int) -> None:
         self._due, status.longest_tick = next_report(tick, self._rate), self.longest_tick()
@@ -460,7 +466,7 @@ class RobotNode(GuardedNode):
             if status.faulty or unused or status.reason is Reason.DISK:
                 self.get_logger().warning(status.mode)
             else:
-                self.get_logger().info(status.text if self._agent.config.is_computer else status.mode)
+                self._log_mode(status)
             self._mode = mode
         warnings = {text for report in status.reports for text in report.warnings()}
         warnings |= {f"{robot} is overdue: search its territory of {area}" for robot, area in status.overdue}
@@ -489,8 +495,10 @@ class RobotNode(GuardedNode):
                 self.reports.offer(STATUS, partial(status_to_report, message, is_placed, self.reports.turns))
             if subscribed:
                 self._diagnostics.publish(message)
-        if not self._agent.config.is_computer:
-            self._show(status, tick)
+        self._show(status, tick)
+
+    def _log_mode(self, status: Status) -> None:
+        self.get_logger().info(status.mode)
 
     def _own_values(self) -> Iterator[KeyValue]:
         """Yield the keys of the status that the agent does not know."""
@@ -571,6 +579,28 @@ class RobotNode(GuardedNode):
         return answer
 
 
+class ComputerNode(RobotNode):
+    """The node of one of ``agreement.computers``, which has no vehicle to drive or to show."""
+
+    def _map_output(self) -> None:
+        return None
+
+    def _driver_fault(self) -> str:
+        return ""
+
+    def _drive(self, command: VelocityCommand, tick: int) -> None:
+        pass
+
+    def _send_command(self, command: VelocityCommand, tick: int) -> None:
+        pass
+
+    def _show(self, status: Status, tick: int) -> None:
+        pass
+
+    def _log_mode(self, status: Status) -> None:
+        self.get_logger().info(status.text)
+
+
 def set_back(last: Status, behind: float) -> Status:
     """Return the status of a robot whose clock is `behind` its last tick, in s."""
     mode = f"stopped: the clock was set back; resumes in {behind:.1f} s"
@@ -623,7 +653,9 @@ def _serve(params: RobotParameters) -> None:
         needs_frame=agent.config.anywhere,
     )
     options = params.stamped, params.cmd_vel_frame, drivers, params.goals, params.network if params.is_real else None
-    node = RobotNode(agent, params.pace, *options, namespace=params.robot)
+    node = (ComputerNode if agent.config.is_computer else RobotNode)(
+        agent, params.pace, *options, namespace=params.robot
+    )
     node.recorder = recorder
     shares_air = params.pace == "clock" and node.resolve_topic_name("rx") == AIR  # as in Gazebo, which has no radio
     if scenario.radio.emulate and (params.is_real or shares_air):
