@@ -283,11 +283,11 @@ class TasksComponent(SystemComponent):
 
     def status(self) -> Mapping[str, Any]:
         board, execution, deck = self.board, self._worker.execution, self._deck.state
-        stranded = {
-            part.robot: f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}"
-            for entry, part in board.held.values()
+        stranded = [
+            (part.robot, f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}")
+            for entry, part in (*board.held.values(), *board.booked.values())
             if part.stranded
-        }
+        ][:SHOWN]
         report = TaskStatus(
             self._worker.activity,
             triggers=self._trigger_count,
@@ -296,8 +296,8 @@ class TasksComponent(SystemComponent):
             failed=board.counts["failed"],
             cancelled=board.counts["cancelled"],
             outcomes=self._outcomes(),
-            stranded=tuple(stranded.values())[:SHOWN],
-            stranded_on=tuple(stranded)[:SHOWN],
+            stranded=tuple([text for _, text in stranded]),
+            stranded_on=tuple([robot for robot, _ in stranded]),
             action_error=self._deck.recent_error,
             load=deck.load,
             out_of_service=self._worker.out_of_service,

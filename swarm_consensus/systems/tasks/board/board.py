@@ -5,6 +5,9 @@ whether a bid divides a part, as in a survey, or takes all of it. A robot holds 
 (`agreement.lease`) and with a fencing token. Progress counts only with the current token, so a robot that has lost a
 part cannot advance or finish it. A part whose holder may have a load on board is never given to another robot, and
 neither are stops that it may be serving out of radio range.
+
+Such a robot may also *book* its next task, which it begins without the log. That part has its own token and shares the
+reservation of the held one. It becomes the held part when that one ends.
 """
 
 from __future__ import annotations
@@ -32,7 +35,7 @@ from swarm_consensus.systems.tasks.model.commands import (
 )
 from swarm_consensus.systems.tasks.model.events import KINDS, EventKind, StoredEvent
 from swarm_consensus.systems.tasks.model.parts import ATTEMPTS, Ending, OpenTask, Part, TaskDetails, TaskOutcome
-from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, content_of
+from swarm_consensus.systems.tasks.model.task import LOAD, StoredTask, TaskStop, content_of
 
 OPEN = 1000  # most open tasks
 KEPT = 100  # outcomes that are retained; older ones remain as counts
@@ -80,8 +83,8 @@ class TaskBoard:
         The open tasks in the order of submission, by number and by name.
     loss_sensitive
         Those of them whose results are lost with a drone, by number.
-    held
-        Each robot's task and part, by its name.
+    held, booked
+        Each robot's task and part, and its next ones, by its name.
     loads
         By robot, the name of the task whose load it may have on board. The task may have ended.
     outcomes
@@ -123,7 +126,11 @@ class TaskBoard:
         self.loss_sensitive: dict[int, OpenTask] = {}
         for entry in state.open:
             self._list(entry)
-        self.held = {part.robot: (each, part) for each in state.open for part in each.parts if part.robot}
+        self.held: dict[str, tuple[OpenTask, Part]] = {}
+        self.booked: dict[str, tuple[OpenTask, Part]] = {}
+        taken = [(each, part) for each in state.open for part in each.parts if part.robot]
+        for entry, part in sorted(taken, key=lambda each: each[1].is_booked and each[1].token):
+            self._hand_out(entry, part)
         self._filed = dict.fromkeys(state.filed)
         self.tick = state.tick
         self.loads = state.loads
@@ -138,6 +145,17 @@ class TaskBoard:
         self.named[entry.task.name] = entry
         if kind_of(entry.task).is_loss_sensitive:
             self.loss_sensitive[entry.number] = entry
+
+    def _hand_out(self, entry: OpenTask, part: Part) -> None:
+        (self.booked if part.robot in self.held else self.held)[part.robot] = entry, part
+
+    def _take_back(self, part: Part) -> None:
+        """End a robot's hold on a part. It may have begun the one that it has booked, so it keeps that."""
+        booked = self.booked.pop(part.robot, None)
+        if booked is None:
+            self.held.pop(part.robot, None)
+        elif booked[1] is not part:
+            self.held[part.robot] = booked
 
     @property
     def ended(self) -> int:
@@ -270,9 +288,25 @@ class TaskBoard:
         if update.robot in self.held:
             entry, part = self.held[update.robot]
             if update.token == part.token and update.proposed >= part.renewed:  # not one from before a restart
+                self._renew_booking(part, update)
                 self._advance(entry, part, update)
+                if update.books and part.start < part.end and part.due and update.robot not in self.booked:
+                    any(self._award(bid, update) for bid in update.bids)
         if update.robot and update.robot not in self.held:
             any(self._award(bid, update) for bid in update.bids)
+
+    def _renew_booking(self, held: Part, update: Update) -> None:
+        """Only a robot that has not finished its held part can give its next one back."""
+        if update.robot not in self.booked:
+            return
+        entry, part = self.booked[update.robot]
+        if not update.books and update.progress < held.end:
+            self._free(entry, part, False, "it has given up its booking")
+            return
+        part.renewed = update.proposed
+        part.place = update.place
+        part.due = max(part.due, update.due)
+        part.stranded = ""
 
     def _note_losses(self, update: Update) -> None:
         for entry in list(self.loss_sensitive.values()):
@@ -289,6 +323,7 @@ class TaskBoard:
             part.start = update.progress
             part.attempts = 0
             part.failed_on = ()
+        part.is_booked = False
         part.retries = update.retries
         part.failed_on += (update.robot,) * (update.phase == "failed")
         part.renewed = update.proposed
@@ -311,17 +346,19 @@ class TaskBoard:
         entry = self.open.get(bid.task)
         parts = [] if entry is None else entry.parts
         part = next((each for each in parts if each.start <= bid.start < each.end), None)
-        if entry is None or part is None or part.due:
+        if entry is None or part is None or part.due or (part.robot and update.robot in self.held):
             return False
         won = kind_of(entry.task).won_by(bid, entry, part)
         if won is None:
             return False
         start, end = won
         if start == part.start and part.robot:
-            del self.held[part.robot]
+            self._take_back(part)
             self._emit("handed_over", entry, part.robot, f"{update.robot} is nearer")
         self._token += 1
         taken = Part(start, end, update.robot, self._token, update.proposed, update.place, bid.cost)
+        if update.robot in self.held:
+            taken = replace(taken, cost=0, due=update.due, is_loaded=LOAD in entry.task.handling(start), is_booked=True)
         taken.attempts = part.attempts
         taken.retries = part.retries
         taken.failed_on = part.failed_on
@@ -329,7 +366,7 @@ class TaskBoard:
         at = entry.parts.index(part)
         part.end = start
         entry.parts[at : at + 1] = [each for each in (part, taken, rest) if each.start < each.end]
-        self.held[update.robot] = entry, taken
+        self._hand_out(entry, taken)
         entry.assigned = entry.assigned or self.now
         self._emit("assigned", entry, update.robot)
         return True
@@ -341,6 +378,8 @@ class TaskBoard:
             part.place = expiry.place or part.place
             if kind_of(entry.task).outlasts_lease(part):
                 self._strand(entry, part, "it is overdue" if part.due else "it does not answer")
+                if part.robot in self.booked:
+                    self._strand(*self.booked[part.robot], part.stranded)
             else:
                 self._free(entry, part, False, "it does not answer")
 
@@ -353,14 +392,14 @@ class TaskBoard:
 
     def _free(self, entry: OpenTask, part: Part, was_blocked: bool, why: str) -> None:
         self._emit("handed_over", entry, part.robot, why)
-        del self.held[part.robot]
+        self._take_back(part)
         free = Part(part.start, part.end, attempts=part.attempts + was_blocked)
         entry.parts[entry.parts.index(part)] = replace(free, retries=part.retries, failed_on=part.failed_on)
 
     # Endings
 
     def _remove(self, entry: OpenTask, part: Part) -> None:
-        del self.held[part.robot]
+        self._take_back(part)
         entry.parts.remove(part)
         if not entry.parts:
             self._finish(entry, part.robot)
@@ -383,7 +422,7 @@ class TaskBoard:
 
     def _end(self, entry: OpenTask, ending: Ending, robot: str, place: Place | None, why: str = "") -> None:
         for part in entry.parts:
-            self.held.pop(part.robot, None)
+            self._take_back(part)
         del self.open[entry.number], self.named[entry.task.name]
         self.loss_sensitive.pop(entry.number, None)
         outcome = TaskOutcome(

@@ -181,6 +181,7 @@ def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for 
         case Update() as said:
             held = f", {said.phase} with token {said.token}, progress {said.progress}" if said.token else ""
             held += f", apart until tick {said.due}" if said.due else ""
+            held += ", books its next task" if said.books else ""
             held += f", with the load of {said.load}" if said.load else ""
             bids = ", ".join(f"no. {bid.task} ({bid.cost / 10.0:g} s)" for bid in said.bids)
             return (

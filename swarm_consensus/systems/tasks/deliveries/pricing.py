@@ -12,6 +12,7 @@ from swarm_consensus.systems.charging.reserve import DETOUR
 from swarm_consensus.systems.tasks.deliveries.queues import StationQueues
 from swarm_consensus.systems.tasks.interface.checks import TaskChecks
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
+from swarm_consensus.systems.tasks.interface.execution import Execution
 from swarm_consensus.systems.tasks.interface.pricing import Pricing, TaskForecast, TaskOffer
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
@@ -52,13 +53,18 @@ class DeliveryPricing(Pricing):
         return StationQueues(self._worker, self._checks.site, context).forecasts(offers)
 
     def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:
-        worker, part, here = self._worker, entry.parts[0], context.reference
-        stops = self._checks.site.located(entry.task).stops[part.start :]
-        place = stops[0].place()
+        worker = self._worker
+        place = self._checks.site.moved(entry.task.stops[entry.parts[0].start]).place()
         bidders, idle = self._bidders(entry, context.tick), len(worker.robot.config.roster) - len(worker.board.held)
         if idle > bidders and self._count_nearer(entry.task, place, context) >= bidders:
             self._leave_to_nearer(entry, context.tick)
             return None
+        return self._bid_from(context.reference, entry, context)
+
+    def _bid_from(self, here: Array, entry: OpenTask, context: TickContext) -> Bid | None:
+        worker, part = self._worker, entry.parts[0]
+        stops = self._checks.site.located(entry.task).stops[part.start :]
+        place = stops[0].place()
         if is_shut_out(worker.robot, stops, here):
             worker.avoid(entry.number, part.end, context.tick, CLOSED_S)
             return None
@@ -69,6 +75,11 @@ class DeliveryPricing(Pricing):
         cost = worker.cost(path if math.isfinite(path) else math.dist(place[:2], here[:2]), context.charge)
         is_available = self._is_available(entry, part, cost, context.tick)
         return Bid(entry.number, part.start, part.end, cost) if is_available else None
+
+    def after(self, held: Execution) -> Pricing | None:
+        task = held.task
+        is_empty_then = not task.carries(len(task.stops)) and self._worker.deck.state.load in ("", task.name)
+        return NextDeliveryPricing(self._worker, self._checks, held) if task.stops and is_empty_then else None
 
     def _leave_to_nearer(self, entry: OpenTask, tick: int) -> None:
         if entry.number not in self._left:
@@ -112,3 +123,27 @@ class DeliveryPricing(Pricing):
         own, places = math.dist(context.here.numbers[:2], place[:2]), neighbours.places
         others = [robot for robot in neighbours.placed if names[robot] in idle]
         return sum([math.dist((places.x[robot], places.y[robot]), place[:2]) < own for robot in others])
+
+
+class NextDeliveryPricing(DeliveryPricing):
+    """The way to a booked task begins at the last stop of the `held` one. Only a free task can be booked."""
+
+    def __init__(self, worker: WorkerContext, checks: TaskChecks, held: Execution) -> None:
+        super().__init__(worker, checks)
+        self._held = held
+        self._start = held.task.stops[-1].place()
+
+    def distance(self, entry: OpenTask, context: TickContext, spare: float) -> float | None:
+        part, held = entry.parts[0], self._held
+        if part.robot or not self._is_available(entry, part, 0, context.tick):
+            return None
+        stop = self._checks.site.moved(entry.task.stops[part.start])
+        distance = math.hypot(stop.x / 100.0 - self._start[0], stop.y / 100.0 - self._start[1])
+        if not math.isfinite(spare):
+            return distance
+        approach = math.dist(context.here.numbers[:2], held.task.stops[held.progress].place()[:2])
+        needed = self._energy(held.task, held.progress, approach) + self._energy(entry.task, part.start, distance)
+        return None if needed > spare else distance
+
+    def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:
+        return self._bid_from(self._start, entry, context)

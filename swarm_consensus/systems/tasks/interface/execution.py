@@ -48,7 +48,7 @@ class Execution(ABC):
         self.token = part.token
         self.progress = part.start
         self.end = part.end
-        self.is_loaded = part.is_loaded
+        self.is_loaded = part.is_loaded and not part.is_booked
         self.remaining = math.inf
         self.blocked = ""
         self.is_reserved = False  # the log keeps the part for this robot while it is apart

@@ -9,6 +9,7 @@ from typing import NamedTuple
 import shapely
 
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.tasks.interface.execution import Execution
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part
 
@@ -39,6 +40,10 @@ class Pricing(ABC):
     @abstractmethod
     def bid(self, entry: OpenTask, context: TickContext) -> Bid | None:
         """Return the bid for a task that the robot can do, if it makes one. This may search for a path."""
+
+    def after(self, held: Execution) -> Pricing | None:
+        """Return the prices for a robot that first finishes its present work; None if it cannot book such a task."""
+        return None
 
     def work_area(self, entry: OpenTask, part: Part) -> shapely.Geometry | None:
         """Return the ground that the holder of a part needs, m, and that territories therefore avoid; None if none."""

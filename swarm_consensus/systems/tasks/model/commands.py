@@ -77,6 +77,7 @@ class Update(msgspec.Struct, array_like=True, frozen=True, tag=2, omit_defaults=
     milestones: Annotated[tuple[Milestone, ...], Meta(max_length=MILESTONES)] | None = None  # None up to version 0.4.0
     gap: SurveyGap | None = None  # the only one before `progress` that the log lacks
     lost: Annotated[tuple[Name, ...], Meta(max_length=1)] = ()  # a drone that is lost in the air
+    books: bool = False  # it keeps the part that it has booked as its next, or else books the first possible bid
 
 
 class Expire(msgspec.Struct, array_like=True, frozen=True, tag=3):

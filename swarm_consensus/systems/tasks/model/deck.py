@@ -19,7 +19,7 @@ from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD, handling_of
 from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 FILE = "deck"
-VERSION = 2  # of that file; version 1 lacks `is_load_assumed`
+VERSION = 2  # of that file; version 1 lacks `is_load_assumed` and `finished`
 STRIKES = 3  # tasks in a row whose action fails first on one robot, after which it leaves service
 MISSES = 3  # pictures in a row that are not confirmed, after which the camera counts as broken
 NO_PICTURES = f"its camera has missed {MISSES} pictures in a row"  # why such a robot has left service
@@ -43,6 +43,7 @@ class DeckState(msgspec.Struct, frozen=True):
     is_load_assumed: bool = (
         False  # only the name of a successful action implies the load; the executor has not stated it
     )
+    finished: tuple[int, int] = (0, 0)  # number and token of the last task that it has left for a booked one
 
 
 _decoder = msgspec.msgpack.Decoder(DeckState)
@@ -190,6 +191,10 @@ class Deck:
         if self.state.strikes:
             self._change(strikes=0)
 
+    def note_finished(self, number: int, token: int) -> None:
+        """Remember that a task is done, before an action of the next one replaces `served`."""
+        self._change(finished=(number, token))
+
     def withdraw(self, why: str) -> None:
         """Leave service until an operator reinstates the robot."""
         self._change(withdrawn=why, withdrawn_at=self._tick)
@@ -201,7 +206,7 @@ class Deck:
     def forget_tasks(self) -> None:
         """Switch to another log, whose numbers and tokens begin again."""
         self.abort()
-        self._change(served=(0, 0, 0))
+        self._change(served=(0, 0, 0), finished=(0, 0))
 
     def _change(self, **fields: object) -> None:
         self.state = replace(self.state, **fields)

@@ -33,6 +33,7 @@ class Part(msgspec.Struct, array_like=True, omit_defaults=True):
     retries: int = 0  # likewise
     failed_on: tuple[str, ...] = ()  # the robots on which the action of the next stop has failed
     taken_by: str = ""  # a lost drone that has photographed it
+    is_booked: bool = False  # it was awarded as the holder's next, and the holder has not reported on it yet
 
 
 class TaskDetails(msgspec.Struct, array_like=True, frozen=True):

@@ -7,6 +7,8 @@ tasks, and path lengths for the best few. Each kind of task sets its own prices.
 from __future__ import annotations
 
 import heapq
+from collections.abc import Mapping
+from typing import Any
 
 import shapely
 
@@ -16,7 +18,9 @@ from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.kinds import KINDS_OF_TASK, kind_of
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
-from swarm_consensus.systems.tasks.interface.pricing import TaskForecast, TaskOffer
+from swarm_consensus.systems.tasks.interface.execution import Execution
+from swarm_consensus.systems.tasks.interface.kind import TaskKind
+from swarm_consensus.systems.tasks.interface.pricing import Pricing, TaskForecast, TaskOffer
 from swarm_consensus.systems.tasks.model.commands import Bid
 from swarm_consensus.systems.tasks.model.parts import OpenTask
 from swarm_consensus.systems.tasks.worker.ranking import TaskRank, TaskRanking
@@ -55,29 +59,38 @@ class Bidder:
             return bool(self._board.open)
         return any(self._suits(entry) and not entry.parts[0].is_loaded for entry in self._board.open.values())
 
-    def bids(self, context: TickContext, spare: float) -> tuple[Bid, ...] | None:
-        """Return the best bids first; None if it needs another tick. `spare` is the energy that it may use, J."""
+    def bids(self, context: TickContext, spare: float, after: Execution | None = None) -> tuple[Bid, ...] | None:
+        """Return the best bids first; None if it needs another tick. `spare` is the energy that it may use, J.
+
+        With `after`, they book the task that follows that work. There are none while a deadline is at risk.
+        """
         board, planner = self._board, self._own.robot.planner
         if len(self._can_do) > 2 * len(board.open):
             self._can_do = {number: each for number, each in self._can_do.items() if number in board.open}
-        candidates = self._candidates(context, spare)
+        prices = {kind: each if after is None else each.after(after) for kind, each in self._pricing.items()}
+        pricing = {kind: each for kind, each in prices.items() if each is not None}
+        candidates = self._candidates(pricing, context, spare)
+        if after is not None and any(rank.is_at_risk for rank, _ in candidates):
+            return ()
         if not all(self.is_checked(offer.entry) for _, offer in candidates):
             return None
         found: list[tuple[TaskRank, Bid]] = []
         for rank, (entry, estimate) in candidates:
             if planner.zones is not None and not planner.pay_for_goal() and found:  # each goal needs a search
                 break
-            bid = self._pricing[kind_of(entry.task)].bid(entry, context) if self._can_do[entry.number] else None
+            bid = pricing[kind_of(entry.task)].bid(entry, context) if self._can_do[entry.number] else None
             if bid is not None:
                 found.append((rank._replace(lost=rank.lost - estimate + bid.cost / 10.0), bid))
         self._own.seen = board.submitted
         return tuple([bid for _, bid in sorted(found)[:BIDS]])
 
-    def _candidates(self, context: TickContext, spare: float) -> list[tuple[TaskRank, TaskOffer]]:
+    def _candidates(
+        self, prices: Mapping[TaskKind[Any], Pricing], context: TickContext, spare: float
+    ) -> list[tuple[TaskRank, TaskOffer]]:
         """Return the best few open tasks by a quick estimate."""
         offers: list[TaskOffer] = []
         forecasts: list[TaskForecast] = []
-        for kind, pricing in self._pricing.items():
+        for kind, pricing in prices.items():
             entries = [entry for entry in self._board.open.values() if kind_of(entry.task) is kind]
             distances = [(entry, pricing.distance(entry, context, spare)) for entry in entries]
             found = [TaskOffer(e, way / self._own.speed) for e, way in distances if way is not None and self._suits(e)]

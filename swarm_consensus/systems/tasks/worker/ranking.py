@@ -24,6 +24,10 @@ class TaskRank(NamedTuple):
     lost: float  # s until the robot can begin, plus those in queues, less the gain of the oldest task
     number: int
 
+    @property
+    def is_at_risk(self) -> bool:
+        return self.urgency < _LATE
+
 
 class TaskRanking:
     def __init__(self, own: WorkerContext, workers: int) -> None:

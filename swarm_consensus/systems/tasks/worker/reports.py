@@ -34,6 +34,7 @@ class _Standing(NamedTuple):
     retries: int
     due: int
     load: str
+    books: bool
 
 
 class Reporter:
@@ -66,11 +67,16 @@ class Reporter:
         self._next_bid = 0  # tick
 
     def note_award(self, part: Part) -> None:
-        self._may_have_loaded = part.is_loaded
+        self._may_have_loaded = part.is_loaded and not part.is_booked
 
     def has_given_back(self, execution: Execution) -> bool:
         reported = self._reported
         return reported is not None and reported.token == execution.token and reported.phase in _GIVING_BACK
+
+    def keeps_booking(self, execution: Execution) -> bool:
+        """Return whether the last update was about this work, and cannot have given the next task back."""
+        reported = self._reported
+        return reported is not None and reported.token == execution.token and reported.books
 
     def report_free(self, context: TickContext, may_bid: bool) -> None:
         """Send an update for a robot without a part, if it has a bid or the log lacks something."""
@@ -86,9 +92,12 @@ class Reporter:
             client.update(Update(*self._sender(context), bids=bids, load=load, milestones=(), lost=lost))
 
     def report_work(
-        self, context: TickContext, execution: Execution, part: Part, is_at_work: bool, may_bid: bool
+        self, context: TickContext, execution: Execution, part: Part, is_at_work: bool, may_bid: bool, books: bool
     ) -> None:
-        """Send an update for a robot with a part, if its standing has changed or its lease needs a renewal."""
+        """Send an update for a robot with a part, if its standing has changed or its lease needs a renewal.
+
+        A robot that `books` wants to have its next task too.
+        """
         client = self._client
         if client.is_updating:
             if client.is_renewal_due:  # a congested log must not cost it its task
@@ -96,10 +105,14 @@ class Reporter:
             return
         load, lost = self._possible_load(execution), self._lost_drone(context)
         phase, stage = self._phase(execution, is_at_work), kind_of(execution.task).stage(execution.progress)
-        standing = _Standing(execution.token, phase, stage, execution.retries, self._absence.due, load or "")
+        has_booked = self._name in self._board.booked
+        is_due = books and not has_booked and context.tick >= self._next_bid
+        next_bids = self._bids(context, execution) if is_due else ()
+        books = books and (has_booked or bool(next_bids))
+        standing = _Standing(execution.token, phase, stage, execution.retries, self._absence.due, load or "", books)
         if phase == "approaching" and self._is_just_awarded(part, load):
             self._reported = standing
-        has_news = standing != self._reported or execution.is_done or execution.gap or lost
+        has_news = standing != self._reported or execution.is_done or execution.gap or lost or next_bids
         if not (has_news or client.is_renewal_due):
             return
         cost = self._own.cost(min(execution.remaining, 1e6), context.charge) if phase == "approaching" else 0
@@ -107,9 +120,9 @@ class Reporter:
             return
         if phase == "blocked":
             self._own.avoid(execution.number, execution.end, context.tick, AVOID_S)
-        bids = self._bids(context) if may_bid and execution.is_done else ()
+        bids = self._bids(context) if may_bid and execution.is_done and not has_booked else next_bids
         update = Update(*self._sender(context), execution.token, execution.progress, phase, cost, bids)
-        if self._send(replace(update, load=load, lost=lost), execution):
+        if self._send(replace(update, load=load, lost=lost, books=books), execution):
             self._reported = standing
 
     def _send(self, update: Update, execution: Execution) -> bool:
@@ -183,8 +196,8 @@ class Reporter:
                 return (peer.name,)
         return ()
 
-    def _bids(self, context: TickContext) -> tuple[Bid, ...]:
+    def _bids(self, context: TickContext, after: Execution | None = None) -> tuple[Bid, ...]:
         spare = self._spare(context)
-        bids = () if spare is None else self._bidder.bids(context, spare)
+        bids = () if spare is None else self._bidder.bids(context, spare, after)
         self._next_bid = context.tick + (round(BID_S * self._rate) if bids == () else 0)
         return bids or ()

@@ -35,8 +35,9 @@ class Reservation(Absence):
             self.due = 0
             self.waits = False
             return
-        if not self.due or execution.token != self._token:
-            self._token = execution.token
+        is_new = execution.token != self._token and not part.is_booked  # a booked part shares the reservation
+        self._token = execution.token
+        if not self.due or is_new:
             self.due = tick + self._ahead
             self._first = self.due
         elif tick + self._ahead >= self.due + self._step:

@@ -24,6 +24,7 @@ from swarm_consensus.systems.tasks.model.status import Activity
 from swarm_consensus.systems.tasks.worker.absence import Absence
 from swarm_consensus.systems.tasks.worker.allocation import Bidder
 from swarm_consensus.systems.tasks.worker.alone import WorkAlone
+from swarm_consensus.systems.tasks.worker.booking import Booking
 from swarm_consensus.systems.tasks.worker.reports import Reporter
 from swarm_consensus.systems.tasks.worker.reservation import Reservation
 from swarm_consensus.systems.tasks.worker.resting import Resting, follows_tasks
@@ -63,6 +64,8 @@ class TaskWorker:
         self._resting = Resting(self._own, client, self.bidder, validator.site)
         self.absence = self._absence_of_world()
         self._reporter = Reporter(self._own, board, client, self.bidder, self.absence, self._spare_energy)
+        self._booking = Booking(self._own, board, validator.site)
+        self._finished: Execution | None = None  # the robot has gone on to its booked task, and the log lacks that
         self.state = WorkerState.IDLE
         self.execution: Execution | None = None
         self.activity: Activity = "idle"
@@ -100,6 +103,7 @@ class TaskWorker:
         is_blank = self._deck.state.is_blank and self._client.is_current
         if is_blank:
             self._deck.adopt(self._logged_load(held))
+        held = self._skip_finished(held, tick)
         if held is None:
             self.state = next_state(self.state, [WorkerEvent.PART_ENDED])
             self.execution = None
@@ -117,6 +121,18 @@ class TaskWorker:
         if execution.failure is not None or execution.has_failed:
             self.absence.end()
         return part
+
+    def _skip_finished(self, held: tuple[OpenTask, Part] | None, tick: int) -> tuple[OpenTask, Part] | None:
+        """Return the booked part instead of the held one, if the robot has left that for it."""
+        if held is None or self._deck.state.finished != (held[0].number, held[1].token):
+            self._finished = None
+            return held
+        if self._finished is None:
+            running = self.execution  # None after a restart
+            self._finished = running if running is not None and running.token == held[1].token else self._begin(*held)
+            self._finished.progress = self._finished.end
+        self._finished.milestones.tick = tick
+        return self._board.booked.get(self._own.name)
 
     def _begin(self, entry: OpenTask, part: Part) -> Execution:
         self._resting.note_award()
@@ -180,6 +196,9 @@ class TaskWorker:
         execution.is_reserved = self.absence.covers(part)
         has_lease = execution.is_reserved or self._client.has_lease(part) or self.absence.works_alone
         execution.update(context, part, has_lease, is_trying)
+        has_next = self._finished is None and self._own.name in self._board.booked
+        if execution.is_done and has_next and self._reporter.keeps_booking(execution):
+            self._deck.note_finished(execution.number, execution.token)
         return WorkerEvent.STANDS if execution.activity in ("staying", "acting") else WorkerEvent.PROCEEDS
 
     # What follows from the state
@@ -205,10 +224,15 @@ class TaskWorker:
         is_ready = not self.out_of_service and self._deck.state.action is None
         may_bid = (is_at_work or self.state is WorkerState.IDLE) and is_ready
         may_bid = may_bid and (is_together or self.absence.works_alone)
-        if self.execution is None or part is None:
+        if self._finished is not None:
+            _, held = self._board.held[self._own.name]
+            self._reporter.report_work(context, self._finished, held, is_at_work, may_bid=False, books=False)
+        elif self.execution is None or part is None:
             self._reporter.report_free(context, may_bid)
         else:
-            self._reporter.report_work(context, self.execution, part, is_at_work, may_bid)
+            may_book = is_at_work and not self.out_of_service and self.absence.covers(part)
+            books = may_book and self._booking.is_wanted(context, self.execution)
+            self._reporter.report_work(context, self.execution, part, is_at_work, may_bid, books)
 
     def _spare_energy(self, context: TickContext) -> float | None:
         """Return what the robot may use for a task, J; None while it tops up its battery."""
