@@ -28,6 +28,7 @@ _NOTICED = 3.0  # m of gap, from which it turns aside
 _MOST = 0.7  # rad by which it does
 _SWING, _BEHIND = 0.4, 2.0  # rad by which it turns away from a blind corner, until that is at this bearing
 _COMPARED = 4  # access points, of which it takes the one with the shortest path
+_WELL_COVERED = 0.7  # share of the radio range, up to which it approaches an access point to hear a computer
 _SMOOTHING_S = 0.7  # of that turn, so that it does not zigzag between hiding places on both sides
 _HEAD_ON = 0.2  # m off its course, within which it passes on the right
 
@@ -63,7 +64,8 @@ class DeadSpotPilot:
         contact = self._rule.contact
         if contact.is_in_contact and self._home is None:
             self._home = context.reference
-        if contact.is_in_contact or not (contact.must_return or any(each.awaits_log for each in intents)):
+        is_cut_off = not contact.is_in_contact or self._lacks_computers(context)
+        if not is_cut_off or not (contact.must_return or any(each.awaits_log for each in intents)):
             self._sought = None
         elif self._sought is None:
             self._sought = self._place_of_contact(context.reference)
@@ -72,6 +74,16 @@ class DeadSpotPilot:
         lay_by = self._backing.goal
         self._goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
         self._cause = _SEEKING if lay_by is None else _BACKING
+
+    def _lacks_computers(self, context: TickContext) -> bool:
+        """Robots in a dead spot may hear each other and still have no log. In coverage, moving would not help."""
+        config, last = self._config, context.neighbours.lease.last
+        if config.teammates is None or not config.computers:
+            return False
+        if any(last[computer] >= context.tick - 2 * config.max_age for computer in config.computers):
+            return False
+        reach = config.radio_range * (1.0 if self._sought is None else _WELL_COVERED)
+        return all(math.dist(point, context.here.numbers[:2]) > reach for point in config.teammates.access_points)
 
     def intent(self) -> Intent | None:
         return None if self._goal is None else Intent(steer=self._steer)

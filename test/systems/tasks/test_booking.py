@@ -86,6 +86,7 @@ def finish(sim: Simulation) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_goes_on_to_its_booked_task_without_returning_into_contact() -> None:
     sim, actions = site()
     until(sim, lambda _: KEYS[1] in actions)
@@ -99,12 +100,10 @@ def test_a_robot_goes_on_to_its_booked_task_without_returning_into_contact() -> 
 @pytest.mark.release
 @pytest.mark.parametrize("served", [2, 3, 4])
 def test_a_restart_in_the_dead_spot_repeats_no_action(served: int) -> None:
-    sim, actions = site()
-    until(sim, lambda _: len(actions) == served)
-    until(sim, sim.state.time + 0.5)
-    sim.crash("r0")
-    sim.step()
-    sim.restart("r0")
+    trial, begun = site()
+    until(trial, lambda _: len(begun) == served)
+    crash = trial.state.time + 0.5
+    sim, actions = site(faults=[{"robot": "r0", "crash_s": crash, "restart_s": crash + 0.5}])
     finish(sim)
     assert actions == KEYS
 
