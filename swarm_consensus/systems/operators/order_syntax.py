@@ -185,7 +185,7 @@ def args_of(given: Order) -> OrderArgs | None:
 def dated(given: Order, tick: int) -> Order:
     """Return an order about a zone with the tick at which it was given, and any other order unchanged."""
     args = args_of(given)
-    return order(given.action, replace(args, tick=tick)) if isinstance(args, ZoneArgs) else given
+    return order(given.action, msgspec.structs.replace(args, tick=tick)) if isinstance(args, ZoneArgs) else given
 
 
 def task_in(given: Order) -> str | None:
