@@ -136,7 +136,7 @@ def _equipment(
     scenario: Scenario, systems: Sequence[System], robot: PlacedRobot, robots: Sequence[PlacedRobot]
 ) -> tuple[Equipment, ...]:
     """A computer runs only the systems that may have a state machine in the log."""
-    running = [each for each in systems if not robot.is_computer or each.uses_log]
+    running = [each for each in systems if not robot.is_computer or each.uses_log()]
     return tuple(filter(None, [system.equipment(scenario, robot, robots) for system in running]))
 
 

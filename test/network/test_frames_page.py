@@ -147,19 +147,20 @@ def test_the_page_lists_a_real_question_and_a_real_page_of_a_log_byte_for_byte()
     assert b"".join(part for part, _ in parts) == pack_question(question)
     assert numbered(parts) in PAGE, f"docs/specification/frames.md should show:\n{numbered(parts)}"
 
-    known = Known(term=3, leader=0, applied=40, commit=40, last=41)
+    known = Known(term=3, leader=0, applied=40, commit=40, last=41, tick=90)
     told = asking.LogPage(question.number, 1, known, Entries(previous=3, entries=(Entry(3, COMMAND, b"tea"),)))
     parts = [
         (b"ST", 'magic "ST"'),
         (b"\x01", "version 1"),
-        (b"\x00\x1c", "length of the payload, 28"),
+        (b"\x00\x1d", "length of the payload, 29"),
         (b"\x94" + pack(told.number), f"array of 4, number {told.number}"),
         (pack(told.robot), f"robot {told.robot}"),
-        (b"\x95" + pack(known.term), f"array of 5, term {known.term}"),
+        (b"\x96" + pack(known.term), f"array of 6, term {known.term}"),
         (pack(known.leader), f"robot {known.leader} leads"),
         (pack(known.applied), f"applied up to {known.applied}"),
         (pack(known.commit), f"committed up to {known.commit}"),
         (pack(known.last), f"stored up to {known.last}"),
+        (pack(known.tick), f"tick {known.tick}"),
         (b"\x93" + pack("log"), 'array of 3, tag "log"'),
         (pack(3), "entry 40 is of term 3"),
         (b"\x91", "one entry"),

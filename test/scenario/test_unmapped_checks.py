@@ -171,9 +171,9 @@ def test_open_space_that_a_scanner_cannot_tell_from_being_covered_is_a_warning(w
 
 @pytest.mark.parametrize(("height", "warns"), [(0.2, True), (3.0, False)])
 def test_a_drone_needs_an_obstacle_in_range_that_reaches_its_altitudes(height: float, warns: bool) -> None:
-    world = hall({}) | {"obstacles": [box(-2, -2, -1, 2, height_m=height)]}
+    world = hall({}) | {"obstacles": [box(-2, -2, -1, 2, height_m=height)], "altitude_m": [0.6, 3]}
     world["vehicles"] = {"mine": {"kind": "multirotor", "scanner": {"range_m": 12, "no_return": "never"}}}
-    world["robots"] = [{"name": "a", "vehicle": "mine", "position_m": [0, 0, 1]}]
+    world["robots"] = [{"name": "a", "vehicle": "mine", "position_m": [0, 0, 1.5]}]
     assert ("covered scanner" in " ".join(progress_warnings(parsed(world), "w"))) == warns
 
 

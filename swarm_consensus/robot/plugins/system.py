@@ -80,7 +80,6 @@ class System:
     readings = 0
     world_keys: ClassVar[Mapping[str, Any]] = {}
     plots_every_tick = True
-    uses_log = False  # it has a state machine in the replicated log, so computers run it too
 
     def check(self, scenario: Any) -> Iterable[str]:
         """Return the problems of a `Scenario`, each a sentence that begins with the path of a field."""
@@ -115,6 +114,10 @@ class System:
         A system that returns nothing reads ``config.roster`` when it needs it, or updates its copies in ``grow``.
         """
         return ()
+
+    def uses_log(self) -> bool:
+        """Return whether a shipped system has a state machine in the replicated log, so that computers run it too."""
+        return False
 
     def component(self, robot: RobotContext) -> SystemComponent | None:
         """Return the component that runs on one robot, or None. By default it runs what `part` returns."""
@@ -201,7 +204,9 @@ class System:
 class UserSystem(Hooks):
     """Stands for a user's `System`. One that overrides `devices` or `judges` returns them without their `Hooks`."""
 
-    uses_log = True  # any of them may
+    def uses_log(self) -> bool:
+        """Any of them may."""
+        return True
 
     def devices(self, site: Any) -> Iterable[Any]:
         return _with_hooks(self.__getattr__("devices")(site))

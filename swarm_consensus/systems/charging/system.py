@@ -13,8 +13,10 @@ from swarm_consensus.systems.charging.schema import Claims, Dock
 
 class ChargingSystem(System):
     world_keys = {"docks": list[Dock], "claims": Claims | None}
-    uses_log = True
     plots_every_tick = False
+
+    def uses_log(self) -> bool:
+        return True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.charging.checks import battery_problems, dock_problems, number_problems, problems

@@ -12,7 +12,9 @@ from swarm_consensus.systems.files.schema import Bundle
 
 class FilesSystem(System):
     world_keys = {"bundle": Bundle | None}
-    uses_log = True
+
+    def uses_log(self) -> bool:
+        return True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.files.checks import problems

@@ -11,7 +11,8 @@ from swarm_consensus.scenario.placement import PlacedRobot
 
 
 class JobsSystem(System):
-    uses_log = True
+    def uses_log(self) -> bool:
+        return True
 
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
         from swarm_consensus.systems.jobs.component import register_jobs

@@ -12,7 +12,9 @@ from swarm_consensus.systems.operators.schema import Attacker, CommandSpec, Oper
 
 class OperatorsSystem(System):
     world_keys = {"operators": list[Operator], "commands": list[CommandSpec], "attackers": list[Attacker]}
-    uses_log = True
+
+    def uses_log(self) -> bool:
+        return True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.operators.checks import problems

@@ -42,7 +42,7 @@ class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
     room: Count = ROOM  # most bytes of payload
 
 
-class Known(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+class Known(msgspec.Struct, array_like=True, frozen=True):
     """The state of the log on the replying robot."""
 
     term: Count

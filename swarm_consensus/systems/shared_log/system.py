@@ -12,7 +12,9 @@ from swarm_consensus.systems.shared_log.schema import Agreement
 
 class SharedLogSystem(System):
     world_keys = {"agreement": Agreement | None}
-    uses_log = True
+
+    def uses_log(self) -> bool:
+        return True
 
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.shared_log.checks import problems

@@ -12,7 +12,9 @@ from swarm_consensus.systems.tasks.model.schema import StopSpec, TaskSpec
 
 class TasksSystem(System):
     world_keys = {"tasks": list[TaskSpec]}
-    uses_log = True
+
+    def uses_log(self) -> bool:
+        return True
 
     def __init__(self) -> None:
         self._settings: Any = None  # of the last scenario, which all its robots share

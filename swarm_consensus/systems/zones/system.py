@@ -13,7 +13,9 @@ from swarm_consensus.systems.zones.schema import DoorSpec
 
 class ZonesSystem(System):
     world_keys = {"doors": list[DoorSpec]}
-    uses_log = True
+
+    def uses_log(self) -> bool:
+        return True
 
     def check_paths(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.zones.checks import lane_problems
