@@ -115,6 +115,10 @@ class System:
         """
         return ()
 
+    def uses_log(self) -> bool:
+        """Return whether a shipped system has a state machine in the replicated log, so that computers run it too."""
+        return False
+
     def component(self, robot: RobotContext) -> SystemComponent | None:
         """Return the component that runs on one robot, or None. By default it runs what `part` returns."""
         from swarm_consensus.robot.plugins.guarded_component import PartAdapter  # noqa: PLC0415 - see the imports above
@@ -199,6 +203,10 @@ class System:
 
 class UserSystem(Hooks):
     """Stands for a user's `System`. One that overrides `devices` or `judges` returns them without their `Hooks`."""
+
+    def uses_log(self) -> bool:
+        """Any of them may."""
+        return True
 
     def devices(self, site: Any) -> Iterable[Any]:
         return _with_hooks(self.__getattr__("devices")(site))

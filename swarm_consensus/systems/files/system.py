@@ -13,6 +13,9 @@ from swarm_consensus.systems.files.schema import Bundle
 class FilesSystem(System):
     world_keys = {"bundle": Bundle | None}
 
+    def uses_log(self) -> bool:
+        return True
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.files.checks import problems
 

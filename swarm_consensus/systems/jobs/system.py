@@ -11,6 +11,9 @@ from swarm_consensus.scenario.placement import PlacedRobot
 
 
 class JobsSystem(System):
+    def uses_log(self) -> bool:
+        return True
+
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
         from swarm_consensus.systems.jobs.component import register_jobs
         from swarm_consensus.systems.jobs.configuration import job_config_of

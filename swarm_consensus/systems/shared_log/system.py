@@ -13,6 +13,9 @@ from swarm_consensus.systems.shared_log.schema import Agreement
 class SharedLogSystem(System):
     world_keys = {"agreement": Agreement | None}
 
+    def uses_log(self) -> bool:
+        return True
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.shared_log.checks import problems
 
