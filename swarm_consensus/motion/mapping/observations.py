@@ -31,13 +31,19 @@ def free_range(model: ScannerModel) -> float:
     return min(model.range, resolved, _FREE_RANGE)
 
 
+def returns_of(scan: Scan) -> Points:
+    """Return the ends of the beams within `RANGE`, m, the nearest last: in each cell the last one counts."""
+    beams = (scan.ranges <= RANGE).nonzero()[0]
+    return scan.points().view(complex)[:, 0][beams[(-scan.ranges[beams]).argsort(kind="stable")]]
+
+
 def off_robots(points: Points, robots: Array, error: float) -> Points:
     """Return the points further than `error`, m, from all `robots`: (k, 5) m, both ends of a segment and a radius."""
     if not len(robots) or not len(points):
         return points
-    start, along = robots[:, 0] + 1j * robots[:, 1], (robots[:, 2:4] - robots[:, :2]) @ np.array((1.0, 1.0j))
+    start, along = robots[:, 0] + 1j * robots[:, 1], (robots[:, 2:4] - robots[:, :2]) @ (1.0, 1.0j)
     offset = points[:, None] - start
-    share = np.clip((offset * along.conj()).real / np.maximum(np.abs(along) ** 2, 1e-12), 0.0, 1.0)
+    share = ((offset * along.conj()).real / np.maximum(np.abs(along) ** 2, 1e-12)).clip(0.0, 1.0)
     return np.asarray(points[(np.abs(offset - share * along) > robots[:, 4] + error).all(axis=1)])
 
 
@@ -116,17 +122,17 @@ class Observations:
 
     def add(self, scan: Scan, model: ScannerModel, robots: Array) -> None:
         """Map a cleaned scan. Returns on `robots`, as in `off_robots`, are left out."""
-        self._used[scan.scanner, _HITS_EVERY] = scan.time
-        beams = np.flatnonzero(scan.ranges <= RANGE)
-        beams = beams[np.argsort(-scan.ranges[beams], kind="stable")]  # in each cell the last counts: the nearest
-        points = scan.points()[beams] @ np.array((1.0, 1.0j))
-        points = off_robots(points, robots, model.error)
-        if len(points):
-            resolved = math.inf if model.wide_beams else model.thinnest / scan.step
-            self._mark(points, np.abs(points - complex(*scan.position[:2])) < resolved, scan.time)
+        self.add_returns(off_robots(returns_of(scan), robots, model.error), scan, model)
         if self.is_due(scan, _FREE_EVERY):
             self._used[scan.scanner, _FREE_EVERY] = scan.time
             self._carve(ScanCoverage(scan, model), scan.time)
+
+    def add_returns(self, points: Points, scan: Scan, model: ScannerModel) -> None:
+        """Map some of the `returns_of` a scan, and no free space."""
+        self._used[scan.scanner, _HITS_EVERY] = scan.time
+        if len(points):
+            resolved = math.inf if model.wide_beams else model.thinnest / scan.step
+            self._mark(points, np.abs(points - complex(*scan.position[:2])) < resolved, scan.time)
 
     def _mark(self, points: Points, is_near: NDArray[np.bool_], time: float) -> None:
         i, j = np.floor(points.real / CELL).astype(np.intp), np.floor(points.imag / CELL).astype(np.intp)

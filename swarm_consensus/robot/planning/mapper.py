@@ -61,12 +61,11 @@ class Mapper:
         for scan in context.scans:
             site.scans[scan.scanner] = scan
             # a teammate whose position is unknown would be mapped as a wall
-            if site.own.is_due(scan) and not context.neighbours.awaits_states:
+            if self._selections[scan.scanner].is_due(scan) and not context.neighbours.awaits_states:
                 robots = _teammates(config, context, now - scan.time)
                 if self._zones is not None:
                     robots = np.array([*robots, *self._zones.shut_doors()])
-                if site.needs_free_space or self._selections[scan.scanner].selects(scan, robots):
-                    site.own.add(scan, config.vehicle.scanners[scan.scanner], robots)
+                self._selections[scan.scanner].add(scan, robots)
         x, y, _ = context.here.numbers
         changed, active = site.advance(now, x, y), context.active
         is_held = any(limit.kind == "scan" for limit in active) and all(limit.robot is None for limit in active)

@@ -71,6 +71,7 @@ class SharedMapComponent(SystemComponent):
             self._site.touch(key)
         if not self._range:
             return
+        self._publisher.unsettle(changed)
         if self._jumps.has_jumped(context.odometry, tick):
             self._withdrawals += 1
             self._site.forget()
@@ -152,13 +153,20 @@ class Publisher:
         self._site, self._gossip, self._rate = site, gossip, rate
         self._due: dict[Key, int] = {}  # tiles to assess, by the earliest tick for it, which ascends
         self._worth: dict[Key, float] = {}  # tiles to publish
+        self._settled: dict[Key, int] = {}  # tiles with nothing to publish, with the version of the own observations
         self._left = ASSESSED  # in this tick
+
+    def unsettle(self, keys: set[Key]) -> None:
+        """Note that teammates have changed tiles."""
+        for key in keys:
+            self._settled.pop(key, None)
 
     def review(self, keys: set[Key], tick: int) -> None:
         """Have tiles assessed again, because the robot looks at them or teammates have changed them."""
         self._left = ASSESSED
+        changes = self._site.own.changes
         for key in sorted(keys):
-            if key in self._site.own.changes and key not in self._due:
+            if key in changes and key not in self._due and self._settled.get(key) != changes[key]:
                 self._due[key] = tick + round(_AGAIN_S * self._rate)
                 is_new = key not in self._worth and self._gossip.replica.layers.tile(self._gossip.own, key) is None
                 if is_new and self._left:
@@ -184,6 +192,7 @@ class Publisher:
         if own is None or times is None:
             return
         known, shared = own != UNKNOWN, layers.newest(key)
+        is_disputed = False  # the result then depends on the times of the observations too
         worth = float(np.count_nonzero(known if shared is None else known & (shared[0] == UNKNOWN)))
         if shared is not None:
             (cells, seen), tile = shared, layers.tile(self._gossip.own, key)
@@ -191,6 +200,7 @@ class Publisher:
             put, gone = (own == OCCUPIED) & (cells == FREE), (own != OCCUPIED) & (cells == OCCUPIED)
             if put.any() or gone.any():  # a wall that is off by one cell is noise
                 changed = (put & ~grown(cells == OCCUPIED, 1)) | (gone & ~grown(own == OCCUPIED, 1))
+                is_disputed = bool(changed.any())
                 used = self._site.sensed(key)
                 if used is not None and (used != layers.merged(key, own, times)).any():
                     self._site.touch(key)  # its own view has not changed, but is the newer again
@@ -201,3 +211,5 @@ class Publisher:
                 worth += 0.5
         if worth:
             self._worth[key] = worth
+        elif not is_disputed:
+            self._settled[key] = self._site.own.changes.get(key, 0)
