@@ -17,6 +17,7 @@ from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.teammates.floor import GAP, TeammateFloor
+from swarm_consensus.safety.teammates.hiding_places import HidingPlaces, may_be_cleared
 from swarm_consensus.safety.teammates.path_length import PathLength
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -263,3 +264,35 @@ def test_a_rectangle_may_hide_in_a_door_that_its_circle_does_not_fit():
     model = rover.config.teammates
     (floor,) = TeammateFloor(rover.config, model).by_shape([], 5.0).values()
     assert [bool(shapely.contains_xy(floor, *point)) for point in ((0.0, 0.15), (0.45, 3.0))] == [True, False]
+
+
+def scanned_hall(seed):
+    """Return a rover that has scanned two mapped walls, a mapped rack and a teammate."""
+    rng = np.random.default_rng(seed)
+    walls = [box(-9, -2.2, 9, -2), box(-9, 2.5, 9, 2.7), box(2, -2, 3, rng.uniform(-1.5, 1.0))]
+    rover = rovers([[rng.uniform(-4, 0), rng.uniform(-0.5, 1.0)], [20, 20]], walls=walls)[0]
+    rover.tick(0, complex(rng.uniform(-8, -5), rng.uniform(-1, 1)))
+    return rover.rule, rover.config.vehicle, rover.filter.perception.views
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_leaving_out_what_lies_beyond_the_floor_does_not_change_the_gap(seed):
+    rule, vehicle, views = scanned_hall(seed)
+    (shape,), floor = rule._model.shapes, rule._floor
+    places, outline = HidingPlaces(views, vehicle, 0.5, 9.0), shapely.Point(views[0].position[:2]).buffer(2.5)
+    assert shapely.get_num_coordinates(places._free) > 60  # fewer corners are not clipped
+    mapped = floor.by_shape((), 9.0)[shape]
+    assert places.nearest(shape, mapped, outline, floor.covered[shape]) == pytest.approx(
+        places.nearest(shape, mapped, outline)
+    )
+
+
+def test_the_quick_test_of_visibility_admits_every_disc_that_the_scans_have_cleared():
+    rule, vehicle, views = scanned_hall(0)
+    (shape,), rng = rule._model.shapes, np.random.default_rng(0)
+    cleared, outcomes = HidingPlaces(views, vehicle, 0.0, 9.0).cleared(shape), set()
+    for x, y, radius in rng.uniform((-9, -3, 0.01), (9, 3.5, 0.6), (200, 3)):
+        is_cleared = cleared.contains(shapely.Point(x, y).buffer(radius, quad_segs=4))
+        outcomes.add((is_cleared, may_be_cleared(views, vehicle, shape, [(complex(x, y), radius)])))
+    assert {(True, True), (False, False)} <= outcomes
+    assert (True, False) not in outcomes

@@ -52,6 +52,8 @@ def _narrow_places(config: SafetyConfig, model: TeammateModel, is_round: bool) -
 
 
 class TeammateFloor:
+    """`covered` has for each shape a region that contains its solid disc anywhere on the mapped floor."""
+
     def __init__(self, config: SafetyConfig, model: TeammateModel) -> None:
         vehicle, largest = config.vehicle, max(shape.radius for shape in model.shapes)
         inside, own = _mapped_space(config), vehicle.uncertainty
@@ -63,11 +65,12 @@ class TeammateFloor:
             narrow = narrow.buffer(own + theirs + ODOMETRY_NOISE + SLIP, join_style="mitre")
             narrow = narrow.intersection(inside.buffer(depth - shape.inner, quad_segs=2))
             self._mapped[shape] = inside.buffer(own - shape.radius, quad_segs=2).union(narrow)
+        self.covered = {shape: floor.buffer(shape.solid, join_style="mitre") for shape, floor in self._mapped.items()}
         self._inside = inside.buffer(own, quad_segs=2)
         self._stations = _narrow_places(config, model, True).buffer(2.0 * largest)  # where robots keep no gap
         error = max([NOISE, *[each.error for each in vehicle.scanners]])
         self._unmapped = inside.buffer(-own - error, quad_segs=1)  # other returns add nothing
-        shapely.prepare([self._stations, self._unmapped])
+        shapely.prepare([self._stations, self._unmapped, *self.covered.values()])
         self._vehicle = vehicle
         self._uses_scans = config.people is None
         self._largest = largest
@@ -85,17 +88,22 @@ class TeammateFloor:
         vehicle, walls = self._vehicle, []
         for scan in scans:
             longest = 2.0 * (self._largest + NOISE + passing_smear(scan, vehicle, self._largest, self._speed))
-            is_near, centre = scan.ranges < reach + longest, centre_of(scan, vehicle)
-            points = scan.points()[is_near]
-            moved = np.outer(np.flatnonzero(is_near) * scan.time_increment, scan.velocity)
-            counts = shapely.contains_xy(self._unmapped, *points.T) & ~shapely.contains_xy(self._stations, *points.T)
-            if (counts & (length(points - moved - (centre.x, centre.y)) < vehicle.radius + GAP)).any():
+            beams = (scan.ranges < reach + longest).nonzero()[0]
+            points = scan.points()[beams]
+            counts = shapely.contains_xy(self._unmapped, *points.T).nonzero()[0]
+            if not len(counts):
+                continue
+            counts = counts[~shapely.contains_xy(self._stations, *points[counts].T)]
+            points, moved = points[counts], (beams[counts] * scan.time_increment)[:, None] * scan.velocity
+            if (
+                length(points - moved - shapely.get_coordinates(centre_of(scan, vehicle))) < vehicle.radius + GAP
+            ).any():
                 return {}
-            walls += self._walls(points[counts], longest)
+            walls += self._walls(points, longest)
+        if not walls:
+            return self._mapped
         lines = shapely.simplify(shapely.MultiLineString(walls), TOLERANCE, preserve_topology=False)
         spare = GAP - TOLERANCE - max(each.error for each in vehicle.scanners)
-        if lines.is_empty:
-            return self._mapped
         return {
             shape: floor.difference(lines.buffer(shape.radius + spare, quad_segs=2))
             for shape, floor in self._mapped.items()
@@ -103,7 +111,7 @@ class TeammateFloor:
 
     def _walls(self, points: Array, longest: float) -> list[shapely.LineString]:
         """Return the runs of returns, (k, 2) m, that exceed the `longest` of a moving robot, m."""
-        if len(points) < 2:
+        if len(points) < 2 or (GAP - 2.0 * NOISE) * (len(points) - 1) < longest:
             return []
         first = np.flatnonzero(np.append(True, length(np.diff(points, axis=0)) >= GAP - 2.0 * NOISE))
         along, last = points @ _AXES, np.append(first[1:], len(points))

@@ -31,7 +31,7 @@ from swarm_consensus.safety.sensing.view import ScanView
 from swarm_consensus.safety.teammate_model import TeammateModel, oldest_sweep, scan_period
 from swarm_consensus.safety.teammates.contact import ContactWatch
 from swarm_consensus.safety.teammates.floor import TeammateFloor
-from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, simplified
+from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, may_be_cleared, simplified
 from swarm_consensus.safety.teammates.impasse import impasse_of
 from swarm_consensus.safety.teammates.path_length import PathLength
 from swarm_consensus.safety.teammates.sweep import sweep_times
@@ -233,7 +233,8 @@ class TeammateRule:
             else:
                 outline = simplified(*self._perception.outline.corners())
             floors = self._floor.by_shape(self._scans.values(), reach) if is_located else {}
-            nearest = min(places.nearest(shape, floors.get(shape), outline) for shape in shapes)
+            covered = self._floor.covered
+            nearest = min(places.nearest(shape, floors.get(shape), outline, covered[shape]) for shape in shapes)
             self._scanned = (views, is_located, creeps), nearest
         return nearest
 
@@ -243,6 +244,7 @@ class TeammateRule:
         near = [robot for robot in pairing.states if peers.places.gap[robot] < self.horizon and robot != model.base]
         thinnest = min(model.shapes, key=lambda shape: shape.solid)
         cleared = shapely.Polygon()
-        if near:
+        discs = {robot: pairing.reach(robot, middle) for robot in near}
+        if may_be_cleared(views, config.vehicle, thinnest, discs.values()):
             cleared = HidingPlaces(views, config.vehicle, model.speed, self.horizon).cleared(thinnest)
-        self.visibility.compare(cleared, {robot: pairing.reach(robot, middle) for robot in near})
+        self.visibility.compare(cleared, discs)
