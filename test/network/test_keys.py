@@ -13,7 +13,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarm_consensus.network import key_files
-from swarm_consensus.network.keys import KEY, SEED, KeyFault, PrivateKey, PublicKey
+from swarm_consensus.network.keys import KEY, SEED, KeyFault, PrivateKey, PublicKey, shared_verification
 
 # RFC 8032, section 7.1, test 1: seed and public key
 RFC_SEED = bytes.fromhex("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")
@@ -264,3 +264,15 @@ def test_secrets_are_found_where_they_do_not_belong(tmp_path: Path) -> None:
     (tmp_path / "log.txt").write_text(f"seed {seed.hex()}")
     found = key_files.leaks(tmp_path, [seed])
     assert [Path(path).name for path in found] == ["raw.mcap", "log.txt"]
+
+
+def test_shared_verification_repeats_a_result_only_for_the_same_key_purpose_data_and_signature() -> None:
+    key, other = PrivateKey(RFC_SEED), PrivateKey(bytes(SEED))
+    signature = key.sign(b"frame", b"data")
+    with shared_verification():
+        for _ in range(2):
+            assert key.public.verify(b"frame", b"data", signature)
+            assert not other.public.verify(b"frame", b"data", signature)
+            assert not key.public.verify(b"vote", b"data", signature)
+            assert not key.public.verify(b"frame", b"date", signature)
+            assert not key.public.verify(b"frame", b"data", other.sign(b"frame", b"data"))

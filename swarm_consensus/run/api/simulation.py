@@ -36,7 +36,7 @@ from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.folder import create_folder
 from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.run.journal import InputJournal, Replayable, entries
-from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario.disks import Disks
@@ -335,7 +335,7 @@ class Simulation(Replayable):
 
     def _tick(self, velocities: dict[int, Sequence[float]], external: Mapping[int, ExternalInput]) -> None:
         start, self._steering.velocities, self._steering.error = time.perf_counter(), velocities, None
-        with deferred_interrupts() as interrupts:
+        with deferred_interrupts() as interrupts, infrequent_collection():
             try:
                 self._journal.add(("_tick", velocities, external))
                 if self._requests is not None:

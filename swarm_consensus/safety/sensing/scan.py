@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from typing import Final
 
 import numpy as np
@@ -54,10 +55,11 @@ class Scan:
 
     def points(self) -> Array:
         """Return where each beam ends, (k, 2) m, world frame; NaN for a beam without a return."""
-        ranges, angles = np.where(np.isfinite(self.ranges), self.ranges, np.nan), self.angles()
-        times = self.time_increment * np.arange(len(ranges))
-        x = self.position[0] + self.velocity[0] * times + ranges * np.cos(angles)
-        return np.column_stack((x, self.position[1] + self.velocity[1] * times + ranges * np.sin(angles)))
+        ranges, first = np.where(np.isfinite(self.ranges), self.ranges, np.nan), self.heading + self.angle_min
+        origins, directions = _beams(
+            first, self.step, len(ranges), self.time_increment, *self.position[:2], *self.velocity
+        )
+        return (origins + ranges * directions).T.copy()
 
     def widened(self, error: float, reach: float) -> Scan:
         """Return a scan whose valid beams, less `error`, m, end before each place where a return may really be.
@@ -89,12 +91,27 @@ class ScanError(ValueError):
     """A scan is unusable."""
 
 
+@lru_cache(maxsize=32)
+def _beams(first: float, step: float, count: int, pace: float, x: float, y: float, u: float, v: float) -> Array:
+    """Return the origin, m, and the direction of each beam, (2, 2, k). Several rules read the same scan."""
+    numbers = np.arange(count, dtype=float)
+    angles, times = first + step * numbers, pace * numbers
+    return np.array(((x + u * times, y + v * times), (np.cos(angles), np.sin(angles))))
+
+
 def masked_beams(scan: Scan, model: ScannerModel) -> NDArray[np.bool_]:
     """Return which beams lie outside the field of view or hit the robot's own body, (k,)."""
-    angles = scan.angle_min + scan.angle_increment * np.arange(len(scan.ranges))
+    return _masked(scan.angle_min, scan.angle_increment, len(scan.ranges), model.field_of_view, model.mask).copy()
+
+
+@lru_cache(maxsize=128)
+def _masked(
+    start: float, step: float, count: int, field_of_view: float, mask: tuple[tuple[float, float], ...]
+) -> NDArray[np.bool_]:
+    angles = start + step * np.arange(count)
     off_centre = np.abs((angles + math.pi) % math.tau - math.pi)
-    masked: NDArray[np.bool_] = off_centre > 0.5 * model.field_of_view + _ROUNDED
-    for first, last in model.mask:
+    masked: NDArray[np.bool_] = off_centre > 0.5 * field_of_view + _ROUNDED
+    for first, last in mask:
         masked |= (angles - first) % math.tau <= (last - first) % math.tau
     return masked
 

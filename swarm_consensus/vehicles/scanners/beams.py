@@ -16,7 +16,7 @@ from swarm_consensus.vehicles.scanners.poses import RigidPose
 
 MOST_TILT = 0.35  # rad; seen from above, a beam is then displaced by at most tilt^2 / 4 = 0.03 rad
 LONGEST_SWEEP_S = 1.0
-_FIELDS = ("angle_min", "angle_max", "angle_increment", "time_increment", "range_min", "range_max")
+FIELDS = ("angle_min", "angle_max", "angle_increment", "time_increment", "range_min", "range_max")
 MOST_POINTS = 320_000  # 640 x 480; a larger cloud would be stale by the end of its conversion
 MOST_BYTES = 32_000_000  # of a serialised message; reading a larger one would delay the tick
 POINTS_PER_TICK = 80_000  # of all clouds of a robot together
@@ -30,7 +30,7 @@ def sweep_time(message: Any) -> float:
     count = len(message.ranges)
     if not 2 <= count <= MOST_BEAMS:
         raise ScanError(f"it has {count} ranges, must have 2 to {MOST_BEAMS}: check the scanner's driver")
-    for name in _FIELDS:
+    for name in FIELDS:
         if not math.isfinite(getattr(message, name)):
             raise ScanError(f"{name} is {getattr(message, name)}, must be finite: set it in the scanner's driver")
     first, last, step = message.angle_min, message.angle_max, message.angle_increment
@@ -115,9 +115,10 @@ def _ranges(message: Any, model: ScannerModel, close: bool) -> Array:
     empty = {"zero": given == 0.0, "nan": np.isnan(given), "above_max": given > message.range_max}
     # Whatever `no_return` says, a value that a dead or covered scanner also publishes is no sign of life.
     alive = np.count_nonzero(valid & (given != math.inf) if model.like else valid)
-    coded = (np.abs(given - HOKUYO_NO_ECHO) < 5e-4) & empty["above_max"]
-    if model.no_return in ("nan", "above_max") and (coded.any() or model.like == "hokuyo_ust"):
-        alive, empty = alive + np.count_nonzero(coded), {model.no_return: coded}  # its NaN and other codes are errors
+    if model.no_return in ("nan", "above_max"):
+        coded = (np.abs(given - HOKUYO_NO_ECHO) < 5e-4) & empty["above_max"]
+        if coded.any() or model.like == "hokuyo_ust":  # its NaN and other codes are errors
+            alive, empty = alive + np.count_nonzero(coded), {model.no_return: coded}
     if alive < 2 and close:
         return np.full(len(given), -math.inf)
     if alive < 2:

@@ -11,7 +11,6 @@ from operator import itemgetter
 import numpy as np
 
 from swarm_consensus.robot.messages import Odometry
-from swarm_consensus.robot.tracking.following import in_world
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.utilities.arrays import Array
 
@@ -29,8 +28,14 @@ class RigidPose:
     @staticmethod
     def from_quaternion(position: Array, orientation: Array) -> RigidPose:
         """Return the pose with a quaternion x, y, z, w of any non-zero length."""
-        unit = orientation / math.hypot(*orientation)
-        return RigidPose(position, np.array([in_world(unit, axis) for axis in np.eye(3)]).T)
+        x, y, z, w = (orientation / math.hypot(*orientation.tolist())).tolist()
+        u, v, t = 2.0 * x, 2.0 * y, 2.0 * z
+        axes = (
+            (1.0 - y * v - z * t, w * t + x * v, x * t - w * v),
+            (y * u - w * t, 1.0 - z * t - x * u, w * u + y * t),
+            (w * v + z * u, z * v - w * u, 1.0 - x * u - y * v),
+        )
+        return RigidPose(position, np.array(axes).T)
 
     @staticmethod
     def level(x: float, y: float, heading: float) -> RigidPose:

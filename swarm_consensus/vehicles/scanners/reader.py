@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Callable, Generator
-from dataclasses import replace
 from typing import Any, cast
 
 import numpy as np
@@ -13,7 +12,14 @@ import numpy as np
 from swarm_consensus.robot.presets import SCANNERS, UNTIMED_SPEED
 from swarm_consensus.safety.sensing.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.vehicles.scanners.beams import POINTS_PER_TICK, cloud_beams, cloud_points, laser_beams, sweep_time
+from swarm_consensus.vehicles.scanners.beams import (
+    FIELDS,
+    POINTS_PER_TICK,
+    cloud_beams,
+    cloud_points,
+    laser_beams,
+    sweep_time,
+)
 from swarm_consensus.vehicles.scanners.drivers import check_declaration, recognised
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 
@@ -50,6 +56,7 @@ class ScanReader:
         self._began = 0.0  # when that conversion began
         self._latest = 0.0  # stamp of the last message
         self._is_close = False  # it had returns, but only at the minimum range
+        self._form: list[float] = []  # all but the ranges of the last message that fitted the world file
         self.mount: RigidPose | None = None  # of the last message's frame, in the body frame
         self.like = ""  # the preset whose driver publishes messages like the last one
 
@@ -104,14 +111,14 @@ class ScanReader:
         mount = self._mount(message.header.frame_id)
         body = self._body(start)
         last = self._body(start + duration) if duration else body
+        begin, end = body.of(mount), last.of(mount)
         if model.cloud_heights is None:
             trimmed = self.like in SCANNERS and SCANNERS[self.like].trims
-            scan = laser_beams(message, model, body.of(mount), self._radius, trimmed, self._is_close)
+            scan = laser_beams(message, model, begin, self._radius, trimmed, self._is_close)
             returns = scan.ranges[scan.ranges < math.inf]
             self._is_close = bool(model.like and len(returns) and returns.max() < model.min_range + _CLOSE)
         else:
             scan = yield from self._cloud(message, body, mount, model.cloud_heights)
-        begin, end = body.of(mount), last.of(mount)
         if duration:
             u, v, _ = ((end.position - begin.position) / duration).tolist()
             scan.velocity, scan.yaw_rate = (u, v), math.remainder(last.heading - body.heading, math.tau) / duration
@@ -126,14 +133,18 @@ class ScanReader:
         if model.cloud_heights is None:
             scan.angle_min += math.remainder(begin.heading - heading, math.tau)
         x, y, z = begin.position.tolist()
-        return replace(scan, scanner=self._index, time=min(start, now), position=(x, y, z), heading=heading)
+        scan.scanner, scan.time, scan.position, scan.heading = self._index, min(start, now), (x, y, z), heading
+        return scan
 
     def _sweep(self, message: Any, stamp: float, arrived: float) -> tuple[float, float]:
         """Validate a LaserScan, and return the start and the duration of its sweep, s."""
         model, duration = self._model, sweep_time(message)
-        self.like = recognised(message)
-        if model.like:
-            check_declaration(message, model, self.like)
+        form = [len(message.ranges), *[getattr(message, name) for name in FIELDS]]
+        if form != self._form:
+            self._form, self.like = [], recognised(message)
+            if model.like:
+                check_declaration(message, model, self.like)
+            self._form = form
         preset = SCANNERS.get(model.like or self.like)
         if preset is not None and preset.stamps_end:  # without times, the middle of the sweep errs least
             return stamp - (duration if preset.is_timed or duration else 0.5 / model.rate), duration
@@ -154,6 +165,8 @@ class ScanReader:
     def _mount(self, frame: str) -> RigidPose:
         mount = self._locate(frame)
         before, self.mount = self.mount or mount, mount
+        if mount is before:
+            return mount
         moved = max(np.abs(mount.position - before.position).max(), np.abs(mount.rotation - before.rotation).max())
         if moved > _SHIFT:  # only the latest transform is known, not the one at the stamp
             raise ScanError(f"its frame '{frame}' moves on the robot: fix the scanner, and use one topic per scanner")
