@@ -10,7 +10,6 @@ from __future__ import annotations
 import fcntl
 import math
 import tempfile
-import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -27,10 +26,11 @@ from swarm_consensus.utilities.block_file import BlockReader, BlockWriter
 
 CHECKPOINTS = "checkpoints.bin"
 _KIND, _VERSION = "checkpoints", 1
+_PAGE = 1024  # bytes of an array that are stored again if one of them changes
 
 
 class _Rows(msgspec.Struct, array_like=True):
-    """Bytes of an array in C order, which replace all from `offset` on."""
+    """Bytes of an array in C order, which replace those at `offset`."""
 
     name: str
     offset: int
@@ -50,7 +50,8 @@ class Checkpoints:
         self._lock = self._file.path.open("r+b")
         with suppress(OSError):  # some network file systems have no locks; recovery is refused there
             fcntl.flock(self._lock, fcntl.LOCK_EX)
-        self._written: dict[str, tuple[int, int]] = {}  # by array: its bytes so far, and their checksum
+        self._sizes: dict[str, int] = {}  # by column: its bytes so far
+        self._pages: dict[str, list[bytes]] = {}  # of each other array
         self._is_torn = False  # a write was interrupted and has lost rows, so the checkpoint before it stays the last
 
     def write(self, verdict: Verdict, series: Mapping[str, NDArray[Any] | Column]) -> None:
@@ -62,25 +63,27 @@ class Checkpoints:
         changes: list[_Rows] = []
         taken: dict[int, NDArray[Any]] = {}  # one column may have several names
         for name, values in series.items():
-            size, checksum = self._written.get(name, (0, 0))
             if isinstance(values, Column):
                 if id(values) not in taken:
                     taken[id(values)] = values.take()
-                rows = taken[id(values)]
+                rows, size = taken[id(values)], self._sizes.get(name, 0)
                 shape, data = (len(values), *rows.shape[1:]), rows.tobytes()
+                self._sizes[name] = size + len(data)
+                changes += [_Rows(name, size + at, data[at : at + PIECE]) for at in range(0, len(data), PIECE)]
             else:
                 rows = np.asarray(values)
-                shape, data = rows.shape, rows.tobytes()
-                if len(data) < size or zlib.crc32(data[:size]) != checksum:
-                    size = checksum = 0
-                data = data[size:]
-                checksum = zlib.crc32(data, checksum)
+                shape = rows.shape
+                changes += self._changed_pages(name, rows.tobytes())
             arrays[name] = np.lib.format.dtype_to_descr(rows.dtype), shape
-            self._written[name] = size + len(data), checksum
-            changes += [_Rows(name, size + at, data[at : at + PIECE]) for at in range(0, len(data), PIECE)]
         self._append(changes)
         self._file.append(msgspec.msgpack.encode(_Checkpoint(to_json(verdict), arrays)))
         self._is_torn = False
+
+    def _changed_pages(self, name: str, data: bytes) -> list[_Rows]:
+        """Return the pages of an array that differ from those of the last checkpoint."""
+        pages = [data[at : at + _PAGE] for at in range(0, len(data), _PAGE)]
+        before, self._pages[name] = self._pages.get(name, []), pages
+        return [_Rows(name, k * _PAGE, page) for k, page in enumerate(pages) if before[k : k + 1] != [page]]
 
     def _append(self, changes: list[_Rows]) -> None:
         block: list[_Rows] = []

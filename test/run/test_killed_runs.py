@@ -329,3 +329,15 @@ def test_closing_the_terminal_leaves_a_complete_folder_and_no_process(tmp_path: 
     assert not (tmp_path / CHECKPOINTS).exists()
     assert load_run(tmp_path).verdict.notes[-1].startswith("interrupted at")
     assert not processes_that_name(str(tmp_path))
+
+
+def test_checkpoints_of_an_array_whose_last_rows_change_grow_linearly(tmp_path: Path) -> None:
+    checkpoints, verdict, spans = Checkpoints(tmp_path), Verdict("pair", 0, (), {}), np.zeros((0, 5))
+    for added in np.random.default_rng(0).random((100, 50, 5)):
+        spans[-1:] += 1.0  # a span that is still open
+        spans = np.concatenate((spans, added))
+        checkpoints.write(verdict, {"spans": spans})
+    checkpoints.close()
+    assert (tmp_path / CHECKPOINTS).stat().st_size < 2 * spans.nbytes  # storing it again each time takes 50 times
+    with last_checkpoint(tmp_path) as (_, series):
+        assert series["spans"].file.read() == spans.tobytes()
