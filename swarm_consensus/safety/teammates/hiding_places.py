@@ -52,7 +52,7 @@ class HidingPlaces:
         centres = [centre_of(view, vehicle) for view in views]
         self.centre = centres[0]
         *bodies, disc = shapely.buffer([*centres, self.centre], [*[vehicle.radius] * len(views), reach], quad_segs=4)
-        seen = [_within(_free_polygon(view, vehicle), self.centre, reach, disc) for view in views]
+        seen = [_within(simplified(np.array(view.xs), np.array(view.ys)), self.centre, reach, disc) for view in views]
         if len(seen) == 1 and seen[0].covers(bodies[0]):
             self._free = seen[0]
             self._edge = self.centre.distance(shapely.linearrings(list(views[0].xs), list(views[0].ys)))  # m
@@ -129,27 +129,13 @@ def _within(free: shapely.Geometry, centre: shapely.Point, reach: float, disc: s
     return shapely.Polygon()
 
 
-def _free_polygon(view: ScanView, vehicle: VehicleModel) -> shapely.Geometry:
-    xs, ys = np.array(view.xs), np.array(view.ys)
-    if vehicle.scanners[view.scanner].field_of_view >= math.tau:
-        return simplified(xs, ys)
-    # The first and the last beam of a moving scanner cross beside it. Both have shown that overlap to be free, and
-    # the repair that keeps it is ten times as fast.
-    polygon = _polygon(xs, ys)
-    return polygon if polygon.is_valid else shapely.make_valid(polygon, method="structure", keep_collapsed=False)
-
-
 def simplified(xs: list[float] | Array, ys: list[float] | Array) -> shapely.Geometry:
     """Return a valid polygon within `TOLERANCE` of one that may touch or cross itself."""
-    polygon = _polygon(xs, ys)
-    return polygon if polygon.is_valid else shapely.make_valid(polygon).buffer(0.0)
-
-
-def _polygon(xs: list[float] | Array, ys: list[float] | Array) -> shapely.Geometry:
     points = np.array((xs, ys)).T
     ring = shapely.linestrings(np.concatenate((points, points[:1])))
     corners = shapely.get_coordinates(shapely.simplify(ring, TOLERANCE, preserve_topology=False))
-    return shapely.polygons(corners) if len(corners) > 3 else shapely.Polygon()
+    polygon = shapely.polygons(corners) if len(corners) > 3 else shapely.Polygon()
+    return polygon if polygon.is_valid else shapely.make_valid(polygon).buffer(0.0)
 
 
 def may_be_cleared(
