@@ -82,6 +82,8 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
         The goal is a station whose queue decides who enters, so the trip does not reserve it.
     has_queued
         The robot has waited for that station. It yields to all other trips, since one of them is leaving there.
+    has_turn
+        The robot is about to enter that station. It outranks all other trips, since they may be waiting for it.
     awaits_controller
         The place at which the robot waits for the user's docking controller.
     awaits_log
@@ -97,6 +99,7 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     queues_behind: int | None = None
     takes_turns: bool = False
     has_queued: bool = False
+    has_turn: bool = False
     awaits_controller: Destination | None = None
     awaits_log: bool = False
 

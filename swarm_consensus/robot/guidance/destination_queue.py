@@ -11,25 +11,22 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Final, TypeAlias
 
 import numpy as np
-import shapely
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
-from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.corridor_lookout import CorridorLookout
+from swarm_consensus.robot.guidance.waiting_place import ROOM, waiting_place
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
-from swarm_consensus.utilities.arrays import Array, length
+from swarm_consensus.utilities.arrays import Array
 
-ROOM: Final = 0.8  # m beyond their separation, between the entrance and the first robot that waits
-_BRAKING: Final = 1.0  # m before its place in the queue, at which a robot chooses where to wait
-_LOOKOUT: Final = 3.0  # m before that place, from which it watches the corridor for robots that it cannot hear
-_OVERDUE_S: Final = 10.0  # for which a station is free before the robots ahead in the queue lose their turn
+_EARLY: Final = 7.0  # m before the first place in the queue, from which a robot heads for its own
+_LOOKOUT: Final = 3.0  # m before that place, from which it watches for robots that it cannot hear, and may enter
+_OVERDUE_S: Final = 15.0  # for which a station is free before the robots ahead in the queue lose their turn
 _OCCUPIES: Final = 0.6  # m from a destination, plus the length of its corridor, within which a robot is using it
-_TURNING: Final = 0.3  # m of free space about a waiting place, which a doorway or a narrow passage lacks
-_OFFSETS: Final[Array] = np.mgrid[-2.4:2.5:0.3, -2.4:2.5:0.3].reshape(2, -1).T  # m, of the candidates
-_TRIED: Final = 20  # of those, for a line of sight
+_CLEAR: Final = 0.7  # m from the corridor, at which a robot that leaves is under way
+_LEAVING_S: Final = 6.0  # that it may take for that
 
 Rivals: TypeAlias = Callable[[], Collection[int]]  # returns the other robots known to have the same destination
 
@@ -39,45 +36,6 @@ def is_in_corridor(corridor: ApproachCorridor, place: Sequence[float], margin: f
     ahead, left = corridor.coordinates(place[0], place[1])
     edge = MOUTH + HALF_WIDTH + margin
     return -corridor.length - edge < ahead < MOUTH + margin and abs(left) < edge
-
-
-def waiting_place(
-    corridor: ApproachCorridor, here: Sequence[float], radius: float, aside: float, guide: PathGuide
-) -> Array:
-    """Return a point at `radius` from the entrance, m, on the side of `here`.
-
-    It is `aside` of the way out, m, if both `here` and the entrance can see such a point.
-    """
-    entrance, back = np.array(corridor.point(-corridor.length)), corridor.heading + math.pi
-    side = math.remainder(math.atan2(here[1] - entrance[1], here[0] - entrance[0]) - back, math.tau)
-    clear = math.copysign(min(max(abs(side), math.asin(min(aside / radius, 1.0))), 0.5 * math.pi), side)
-    best, direct = [entrance + radius * np.array((math.cos(back + e), math.sin(back + e))) for e in (clear, side)]
-    is_free = guide.sees(entrance, best) and guide.sees(np.array(here[:2]), best)
-    return guide.nearest_free_point(best if is_free else direct)
-
-
-def out_of_the_way(
-    corridor: ApproachCorridor, wanted: Array, here: Array, apart: float, guide: PathGuide, zones: ZoneTraffic | None
-) -> Array:
-    """Return the `wanted` place, (2,) m, unless a robot there would hold up the one for which it waits.
-
-    It would within `apart` of the corridor, m, in a doorway, and in a zone with a capacity. Then the result is the
-    nearest better place in sight of `here`, (2,) m, if there is one.
-    """
-    places = np.vstack((wanted, here + _OFFSETS[length(_OFFSETS).argsort(kind="stable")]))
-    points, way_in = (
-        shapely.points(places),
-        shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)]),
-    )
-    is_good = shapely.contains_xy(guide.free, places) & ~shapely.dwithin(way_in, points, apart)
-    near = shapely.clip_by_rect(guide.free.boundary, *(places.min(axis=0) - 1.0), *(places.max(axis=0) + 1.0))
-    is_good &= ~shapely.dwithin(near, points, _TURNING)
-    for zone, area in zip(zones.layout.zones, zones.layout.grown, strict=True) if zones else ():
-        if zone.capacity and not shapely.intersects(area, way_in):
-            is_good &= ~shapely.dwithin(area, points, _TURNING)
-    if is_good[0]:
-        return wanted
-    return next((place for place in places[is_good][:_TRIED] if guide.sees(here, place)), wanted)
 
 
 class DestinationQueue:
@@ -97,6 +55,8 @@ class DestinationQueue:
         A robot for which it waits there, or None.
     has_queued
         Whether it has had such a place.
+    has_turn
+        Whether the station is free, and no other robot is nearer to its entrance.
     """
 
     def __init__(self, robot: RobotContext, destination: Destination, stay: float, rivals: Rivals) -> None:
@@ -106,12 +66,15 @@ class DestinationQueue:
         self._rivals = rivals
         self._occupants: dict[int, int] = {}  # the robots at the destination, and the tick since which they are
         self._lookout: CorridorLookout | None = None
-        self._free = 0.0  # s for which the corridor has been free
+        self._origin: Array | None = None  # (2,) m, where the trip began
+        self._inside: dict[int, int] = {}  # the robots that were in the corridor, and the last tick of that
+        self._free = 0.0  # s for which this robot has waited although the corridor was free
         self._rank = 0  # robots ahead, when `place` was chosen
         self.awaits_turn = False
         self.place: Array | None = None
         self.awaited: int | None = None
         self.has_queued = False
+        self.has_turn = False
 
     def update(self, context: TickContext, is_held_up: bool) -> None:
         """A robot `is_held_up` if it has stopped making progress."""
@@ -134,29 +97,45 @@ class DestinationQueue:
 
     def _line_up(self, context: TickContext, corridor: ApproachCorridor) -> int:
         """Choose where to wait for a station, and return the number of rivals that go first."""
-        neighbours, here, places = context.neighbours, context.here.numbers[:2], _places(context)
-        users = [robot for robot, place in places.items() if is_in_corridor(corridor, place)]
-        entrance = corridor.point(-corridor.length)
-        apart = neighbours.widest
-        distance, aside = math.dist(here, entrance), apart + ROOM
-        if not users and distance < aside + _LOOKOUT:
+        here, places, entrance = context.reference[:2], _places(context), np.array(corridor.point(-corridor.length))
+        self._origin = here.copy() if self._origin is None else self._origin
+        distance, passing = math.dist(here, entrance), context.neighbours.widest + ROOM
+        is_near = self.place is not None or distance < passing + _EARLY
+        users = self._users(context, corridor, places) if is_near else []
+        if not users and distance < passing + _LOOKOUT:
             users = self._unheard_users(context, corridor)
-        self._free = 0.0 if users else self._free + self._robot.config.period
-        queueing = [robot for robot in self._rivals() if robot in places and robot not in (*users, *neighbours.lost)]
-        nearer = [robot for robot in queueing if math.dist(places[robot], entrance) < distance]
-        ahead = len(nearer) if self._free < _OVERDUE_S else 0
-        radius = aside + ahead * (apart + 0.5 * ROOM)
-        if not (users or ahead) or is_in_corridor(corridor, here) or distance > radius + 2.0 * _BRAKING:
+        self._free = 0.0 if users else self._free + self._robot.config.period * (self.place is not None)
+        present = [robot for robot in places if robot not in context.neighbours.lost] if is_near else []
+        nearer = [robot for robot in present if math.dist(places[robot], entrance) < distance]
+        rivals, guide = self._rivals() if nearer else (), self._robot.planner.guidance
+        first = [robot for robot in nearer if robot in rivals and robot not in users and self._free < _OVERDUE_S]
+        first = [robot for robot in first if _has_way(guide, np.array(places[robot]), entrance, passing)]
+        if not (users or first) or is_in_corridor(corridor, here.tolist()):
             self.place = None
-        elif (self.place is None or ahead < self._rank) and distance < radius + _BRAKING:
-            self.place = context.reference.copy()
-            guide, zones = self._robot.planner.guidance, self._robot.planner.zones
-            wanted = waiting_place(corridor, here, radius, aside, guide)
-            self.place[:2] = out_of_the_way(corridor, wanted, np.array(here), apart + 0.5 * ROOM, guide, zones)
-            self._rank = ahead
-            self.has_queued = True
-        self.awaited = None if self.place is None else (users or nearer)[0]
-        return ahead
+        elif self.place is None or (len(first) != self._rank and context.tick % self._robot.config.rate == 0):
+            self._choose_place(context, corridor, len(first))
+        self.awaited = None if self.place is None else (users or first)[0]
+        self.has_turn = self.place is None and not nearer and distance < passing + _LOOKOUT
+        return len(first)
+
+    def _users(
+        self, context: TickContext, corridor: ApproachCorridor, places: dict[int, tuple[float, float]]
+    ) -> list[int]:
+        """Return the robots in the corridor, and those that have left it but still turn at its entrance."""
+        oldest = context.tick - _LEAVING_S * self._robot.config.rate
+        inside = {robot: context.tick for robot, place in places.items() if is_in_corridor(corridor, place)}
+        self._inside = {robot: tick for robot, tick in self._inside.items() if tick > oldest} | inside
+        return [each for each in self._inside if each in places and is_in_corridor(corridor, places[each], _CLEAR)]
+
+    def _choose_place(self, context: TickContext, corridor: ApproachCorridor, rank: int) -> None:
+        """The robot in the station is expected to leave towards where this one has come from."""
+        assert self._origin is not None
+        planner, apart = self._robot.planner, context.neighbours.widest
+        way_out = planner.way(np.array(corridor.point(-corridor.length)), self._origin)
+        self.place = context.reference.copy()
+        self.place[:2] = waiting_place(corridor, self.place[:2], way_out, rank, apart, planner.guidance, planner.zones)
+        self._rank = rank
+        self.has_queued = True
 
     def _unheard_users(self, context: TickContext, corridor: ApproachCorridor) -> list[int]:
         """Return the rivals that may move although they are not heard, if the scans show a body in the corridor."""
@@ -166,6 +145,11 @@ class DestinationQueue:
             return []
         self._lookout = self._lookout or CorridorLookout(self._robot, corridor)
         return unheard if self._lookout.sees_a_body(context) else []
+
+
+def _has_way(guide: PathGuide, place: Array, entrance: Array, near: float) -> bool:
+    """Return whether a rival can take its turn soon. One behind a wall may seem near, and have far to go."""
+    return math.dist(place, entrance) < near or guide.sees(place, entrance)
 
 
 def _places(context: TickContext) -> dict[int, tuple[float, float]]:

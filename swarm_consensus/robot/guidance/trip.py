@@ -127,6 +127,7 @@ class Trip:
             queues_behind=None if self.is_there else self._queue.awaited,
             takes_turns=self.destination.corridor is not None and self._queue.place is None,
             has_queued=self._queue.has_queued,
+            has_turn=self._queue.has_turn,
             awaits_controller=self.destination if awaits_controller else None,
         )
 

@@ -70,6 +70,7 @@ class RightOfWay(SystemComponent):
         self._targets = TargetFinder(robot)
         self._speed = SLOW  # m/s, for which it plans
         self._trip: RankedTrip | None = None
+        self._goes_first = False  # that trip
         self._control = SharedControl(config.period)
         self._has_plan = False  # a user's program with a plan drove the robot at the last decision
         self._plan_end = math.inf, math.inf  # m
@@ -337,7 +338,9 @@ class RightOfWay(SystemComponent):
     def _is_new(self, target: TrafficTarget, end: tuple[float, float]) -> bool:
         """Return whether a target is not that of the present trip. `end` is the nearest free point to it, m."""
         trip, within = self._trip, MOVED if target.stay is None else THERE
-        return trip is None or trip.queues != target.queues or math.dist(trip.target, end) > within
+        if trip is None or (trip.queues, self._goes_first) != (target.queues, target.goes_first):
+            return True
+        return math.dist(trip.target, end) > within
 
     def _ranked_trip(
         self, context: TickContext, target: TrafficTarget, end: tuple[float, float], arrival: float, is_new: bool
@@ -348,10 +351,11 @@ class RightOfWay(SystemComponent):
         distance = math.hypot(end[0] - x, end[1] - y)
         if trip is None or (is_new and (is_own or (trip.done and distance > AHEAD))):
             self._planner.clear()
-            trip = self._trip = RankedTrip(self._index, self._rate, end, 0.0 if docks else arrival, target.queues)
+            due, self._goes_first = 0.0 if target.goes_first else arrival, target.goes_first
+            trip = self._trip = RankedTrip(self._index, self._rate, end, due, target.queues)
             self._tried = now
         trip.target = end
-        trip.passes = not ((is_own and target.is_reserved) or trip.done) and distance > MOVED
+        trip.passes = not (trip.done or (target.is_reserved and (is_own or distance <= MOVED)))
         trip.update(now, x, y, math.inf if docks else target.stay or 0.0)
         return trip
 

@@ -24,7 +24,7 @@ _SAME: Final = 0.02  # m, within which two targets are one
 
 
 class TargetKind(Enum):
-    DOCK = auto()  # the trip outranks all others
+    DOCK = auto()  # the robot keeps its right of way there
     STEERED = auto()  # a source or a zone steers the robot there, and keeps its altitude
     GOAL = auto()  # of this robot alone, to which its behaviour drives
     SHARED = auto()  # it travels with others, or without a goal, and announces a plan only among other robots
@@ -37,6 +37,7 @@ class TrafficTarget:
     stay: float | None  # s for which the robot keeps its right of way there; None: it is no waypoint, stop or dock
     queues: bool = False  # the robot waits for a zone or a station
     is_reserved: bool = True  # the robot keeps others from planning through it after its arrival
+    goes_first: bool = False  # the trip outranks all others
 
 
 def is_idle(preferred: PreferredVelocity) -> bool:
@@ -65,11 +66,12 @@ class TargetFinder:
             goal = self._own_goal(situation, preferred, plans)
             if goal is None:
                 return None
-            return TrafficTarget(goal, TargetKind.GOAL, stay, winner.has_queued, is_reserved=not winner.takes_turns)
+            queues = winner.has_queued and not winner.has_turn
+            return TrafficTarget(goal, TargetKind.GOAL, stay, queues, not winner.takes_turns, winner.has_turn)
         if not winner.is_dock_visit:
             return TrafficTarget(path[0], TargetKind.STEERED, stay)
         waits = math.dist(path[0], situation.position[:2]) == 0.0
-        return None if waits else TrafficTarget(path[0], TargetKind.DOCK, stay)
+        return None if waits else TrafficTarget(path[0], TargetKind.DOCK, stay, goes_first=True)
 
     def _own_goal(
         self, situation: Situation, preferred: PreferredVelocity, plans: Iterable[MotionPlan]

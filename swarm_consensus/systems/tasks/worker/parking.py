@@ -8,8 +8,9 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.destination_queue import ROOM, is_in_corridor, waiting_place
+from swarm_consensus.robot.guidance.destination_queue import is_in_corridor
 from swarm_consensus.robot.guidance.trip import Trip
+from swarm_consensus.robot.guidance.waiting_place import waiting_place
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -17,6 +18,7 @@ from swarm_consensus.systems.tasks.model.deck import Deck
 from swarm_consensus.utilities.arrays import Array
 
 _KEPT = 1.0  # m by which another parking place must be nearer before a robot changes its mind
+_WAY_IN = 6.0  # m of the axis of a station, from which an idle robot keeps away
 
 
 class Parking:
@@ -74,8 +76,8 @@ class Parking:
         place, apart = home.copy(), context.neighbours.widest
         for corridor in [each.corridor for each in self._robot.config.places.values() if each.corridor is not None]:
             if is_in_corridor(corridor, place.tolist(), apart):
-                guide, aside = self._robot.planner.guidance, apart + ROOM
-                place[:2] = waiting_place(corridor, place.tolist(), 2.0 * aside, aside, guide)
+                planner, axis = self._robot.planner, np.array([corridor.point(0.0), corridor.point(-_WAY_IN)])
+                place[:2] = waiting_place(corridor, place[:2], axis, 1, apart, planner.guidance, planner.zones)
         return place
 
     def _match(self, context: TickContext, present: Destination | None, busy: Container[str]) -> Destination | None:
