@@ -1,4 +1,7 @@
-"""Simulated doors and their executor. Requests and answers may be lost, and no sensor keeps a door from closing."""
+"""Simulated doors and their executor. No sensor keeps a door from closing.
+
+Requests and answers may be lost. The executor is wired to the access points, if there are any.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +16,7 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.network.kinds import DOOR
 from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.zones.doors import TOPIC, DoorAction, DoorResult
@@ -33,13 +37,16 @@ class SimulatedDoor:
         self._spec = spec
         self._last = DoorAction(spec.zone, "close", 0)  # the request with the highest token
         self.opening = 0.0  # from 0, shut, to 1, open
+        self.is_jammed = False  # apart from the jams of the world file; a caller may set it
+
+    @property
+    def is_told_to_open(self) -> bool:
+        return self._last.action == "open"
 
     def move(self, time: float, period: float) -> None:
-        if not any(jam.from_s <= time < (jam.until_s or math.inf) for jam in self._spec.jams):
+        if not (self.is_jammed or any(jam.from_s <= time < (jam.until_s or math.inf) for jam in self._spec.jams)):
             step = period / self._spec.opens_s
-            self.opening = (
-                min(self.opening + step, 1.0) if self._last.action == "open" else max(self.opening - step, 0.0)
-            )
+            self.opening = min(self.opening + step, 1.0) if self.is_told_to_open else max(self.opening - step, 0.0)
 
     def request(self, action: DoorAction) -> bool:
         """Obey a request unless it is outdated, and return whether it has taken effect."""
@@ -59,6 +66,7 @@ class DoorExecutor(Device):
         self._voice = voice_of(scenario, EXECUTOR)
         self._rng = site.rngs["answers"]
         self._loss = scenario.radio.loss
+        self._access_points = access_points_of(scenario)
         self._period = 1.0 / scenario.control.rate_hz
         self._answers: list[tuple[int, DoorResult]] = []  # for the next tick, each with its robot
 
@@ -76,7 +84,8 @@ class DoorExecutor(Device):
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
         self._answers = []
         for robot, packet in enumerate(frames):
-            frame = self._verifier.frame(packet) if packet and TOPIC.encode() in packet else None
+            is_received = packet and TOPIC.encode() in packet and self._is_covered(now, robot)
+            frame = self._verifier.frame(packet) if packet and is_received else None
             for message in [] if frame is None else notes_of(frame, TOPIC):
                 action = try_decode(_decoder, message.words)
                 if action is None or action.door not in self.doors or self._rng.random() < self._loss:
@@ -85,6 +94,9 @@ class DoorExecutor(Device):
                     self._answers.append((robot, DoorResult(action.key)))
         for door in self.doors.values():
             door.move(now.time, self._period)
+
+    def _is_covered(self, now: Now, robot: int) -> bool:
+        return self._access_points is None or bool(self._access_points.cover(now.position[robot : robot + 1])[0])
 
     def seen(self) -> Mapping[str, Any]:
         return {"observations": tuple(map(ShutDoor, self._shut()))}

@@ -30,6 +30,13 @@ def test_a_joystick_waits_for_a_slow_door_which_closes_behind_it() -> None:
     assert report(sim, 0).held == ()
 
 
+def test_a_simulated_door_does_not_hear_a_robot_in_a_dead_spot() -> None:
+    sim = Simulation(one_door(radio={"range_m": 3, "access_points_m": [[6, 3]]}))
+    until(sim, lambda state: state.time > 0.0 and report(sim, 0).held)
+    until(sim, sim.state.time + 2.0)
+    assert door(sim).opening == 0.0
+
+
 @pytest.mark.slow
 def test_a_shut_door_that_the_scanner_sees_is_no_wall_on_the_map() -> None:
     world = halls([[-4, -3]], [[3, -3]], (-3.0, 3.0), zones=[NEAR], doors=[{"zone": "near", "opens_s": 8}])
