@@ -212,6 +212,15 @@ class ZoneTraffic:
         along = self.layout.costs(points[:-1], points[1:], self.avoided, math.inf).cumsum()
         return np.asarray(self.layout.costs(points[0], points[1:], self.avoided, math.inf) > along + ACROSS)
 
+    def cost(self, way: Array) -> float:
+        """Return the cost of a path, (k, 2) m, if all its zones are open; m."""
+        return float(self.layout.costs(way[:-1], way[1:], frozenset(), math.inf).sum())
+
+    def to_last_door(self, way: Array) -> float | None:
+        """Return the distance along a path, (k, 2) m, to its last door, m; None if it has none."""
+        line, doors = shapely.linestrings(way), [self.layout.polygons[zone] for zone in self._doors]
+        return max([line.project(door.centroid) for door in doors if door.intersects(line)], default=None)
+
     def limited_on(self, way: Array) -> list[int]:
         """Return the zones with a capacity that a path, (k, 2) m, passes."""
         is_passed = shapely.intersects(self.layout.polygons, shapely.linestrings(way))

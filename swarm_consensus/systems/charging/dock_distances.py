@@ -6,8 +6,6 @@ import math
 from collections.abc import Callable
 from typing import NamedTuple
 
-import shapely
-
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.utilities.arrays import Array
 
@@ -24,10 +22,7 @@ def way_among_zones(planner: PathPlanner, place: Array, dock: Array) -> DockWay:
     """Return the way that the robot would drive, at the costs that bids use too."""
     traffic, way = planner.zones, planner.way(place, dock)
     assert traffic is not None
-    layout, line = traffic.layout, shapely.linestrings(way)
-    doors = [area for area, zone in zip(layout.polygons, layout.zones, strict=True) if zone.door]
-    to_door = max([line.project(door.centroid) for door in doors if door.intersects(line)], default=None)
-    return DockWay(float(layout.costs(way[:-1], way[1:], frozenset(), math.inf).sum()), to_door, traffic.is_closed(way))
+    return DockWay(traffic.cost(way), traffic.to_last_door(way), traffic.is_closed(way))
 
 
 class DockDistances:
