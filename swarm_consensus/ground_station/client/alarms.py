@@ -18,6 +18,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.roster import computer_names
+from swarm_consensus.systems.operators.public import FREE
 from swarm_consensus.systems.shared_log.public import LogStatus
 from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.zones.public import DOOR_SHUT, LOST_HOLDER, TOO_FAST
@@ -61,7 +62,8 @@ class FleetConcerns:
             for each in robot_concerns(name, status, statuses)
             if each.kind != "battery" or not self._standstills.is_charging(name, now)
         ]
-        return [*own, *standstills, *_zone_concerns(zones), *_log_concerns(heard), *self._task_concerns(heard, now)]
+        shared = [*_zone_concerns(zones), *_log_concerns(heard), *_doubt_concerns(heard)]
+        return [*own, *standstills, *shared, *self._task_concerns(heard, now)]
 
     def _task_concerns(self, heard: Mapping[str, Status], now: float) -> Iterator[Concern]:
         reports = {name: each for name, status in heard.items() for each in status.reports_of(TaskStatus)}
@@ -92,6 +94,15 @@ def _log_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
     if logs and not any(each.leader for each in logs.values()):
         text = "the log has no leader, so it takes no orders; start a majority of its voters, within radio contact"
         yield Concern("", "no_leader", "warning", text, affects=tuple(logs), patience=JOIN_S)
+
+
+def _doubt_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
+    """A robot that has restarted cannot rule out that one which was taken out earlier has returned meanwhile."""
+    for absent in sorted({name for status in heard.values() for name in status.taken_out}):
+        waiting = [name for name, e in heard.items() if e.reason is Reason.WAITING_FOR_ROBOT and absent in e.awaited]
+        if waiting:
+            text = f"was taken out, but others wait for it since a restart; if it is still off the floor, order {FREE}"
+            yield Concern(absent, "awaited", "warning", f"{text} --to {absent} again", affects=tuple(waiting))
 
 
 def dead_spot_s(scenario: Scenario, name: str, last: Status | None) -> float:

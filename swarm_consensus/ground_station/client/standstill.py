@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from swarm_consensus.ground_station.client.concerns import Concern, StopClass, stop_class
@@ -11,6 +11,7 @@ from swarm_consensus.ground_station.client.zones import ZoneState
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.systems.tasks.public import TaskStatus
+from swarm_consensus.systems.zones.public import ZoneStatus
 
 WAIT_S = 60.0  # without progress, after which a robot needs a person
 SLOW_S = 300.0  # the same for an action, for charging and for the grant of a territory
@@ -104,8 +105,8 @@ class StandstillWatch:
                 own = heard[name] = self._robots.setdefault(name, _Headway(status, now, tuple(status.reference)))
                 has_to_wait = stop_class(status, statuses) is StopClass.WAIT or status.reason is Reason.BLOCKED
                 own.update(name, status, has_to_wait, now)
-        # the robots for which one waits, by the `detail` of its status
-        ahead = {name: [name] for name in heard} | {f"zone {zone.name}": zone.holders for zone in zones}
+        holders = {zone.name: zone.holders for zone in zones}
+        ahead = {name: _awaited(own.status, heard, holders) for name, own in heard.items()}
         for name, own in heard.items():
             if own.stood < own.patience - _GAP_S:
                 continue
@@ -124,8 +125,16 @@ class StandstillWatch:
             return True
         queue = [name]
         for waiting in queue:
-            queue += [other for other in ahead.get(heard[waiting].status.detail, ()) if other not in queue]
+            queue += [other for other in ahead[waiting] if other not in queue]
         return any(_gets_on(heard[other], now) for other in queue[1:])
+
+
+def _awaited(status: Status, heard: Container[str], holders: Mapping[str, Sequence[str]]) -> Sequence[str]:
+    """Return the robots for which one waits: the one that it names, or the `holders` of a zone."""
+    if status.detail in heard:
+        return [status.detail]
+    zones = status.report_of(ZoneStatus)
+    return holders.get(zones.awaited, ()) if zones is not None and status.reason is Reason.WAITING else ()
 
 
 def _gets_on(robot: _Headway, now: float) -> bool:

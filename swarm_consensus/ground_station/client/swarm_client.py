@@ -358,16 +358,20 @@ class SwarmClient:
         """Declare that a failed robot is out of a zone. That covers no failure after `tick`, or else this call."""
         return self._start(self._order_zone(FREE, zone, (robot,), tick))
 
-    def _order_zone(self, action: str, zone: str, robots: tuple[str, ...], tick: int | None) -> Steps[Ruling]:
-        if zone not in (known := [each.name for each in self._zones]):
+    def free_robot(self, robot: str, tick: int | None = None) -> Future[Ruling]:
+        """Declare that a failed robot is off the floor. That covers no failure after `tick`, or else this call."""
+        return self._start(self._order_zone(FREE, None, (robot,), tick))
+
+    def _order_zone(self, action: str, zone: str | None, robots: tuple[str, ...], tick: int | None) -> Steps[Ruling]:
+        if zone is not None and zone not in (known := [each.name for each in self._zones]):
             raise NotFoundError(unknown_zone(zone, known))
         for robot in robots:
             self._require_robot(robot)
-        self._parse([action, zone], robots)  # refuses what no robot would propose or allow
+        self._parse([action] if zone is None else [action, zone], robots)  # refuses what no robot would allow
         if tick is not None and not 0 <= tick <= LAST:
             raise InputError([f"tick is {tick}, must be the tick of a zone's state"])
         if tick is None and action != CLOSE:
             yield from self._questions.wait_for_contact()
             tick = self.tick
-        args = ZoneArgs(zone, robots, tick)
+        args = ZoneArgs(zone or "", robots, tick)
         return (yield from self._allowed(order(action, args), args.title(action)))

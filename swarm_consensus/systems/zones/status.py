@@ -23,11 +23,13 @@ class ZoneStatus(StatusReport):
     shut: tuple[str, ...] = ()  # their doors have not opened for this robot, or have not stayed open
     too_fast: tuple[str, ...] = ()  # the robot's odometry has recently exceeded their limits
     lost_holders: tuple[tuple[str, str], ...] = ()  # a zone, and a lost robot that keeps its place there
+    awaited: str = ""  # the robot waits for its lease, its door or its reopening
 
     def entries(self) -> dict[str, str]:
         lists = zip(_LISTS, (self.held, self.closed, self.shut, self.too_fast), strict=True)
         lost_holders = ",".join(map(":".join, self.lost_holders))
-        return {key: ",".join(names) for key, names in lists} | {"zones_lost_holders": lost_holders}
+        others = {"zones_lost_holders": lost_holders, "zone_awaited": self.awaited}
+        return {key: ",".join(names) for key, names in lists} | others
 
     def recorded(self) -> dict[str, str]:
         return self.entries()
@@ -45,4 +47,5 @@ def read(entries: Mapping[str, str]) -> Iterator[ZoneStatus]:
         held, closed, shut, too_fast, pairs = [
             tuple(filter(None, entries.get(key, "").split(","))) for key in (*_LISTS, "zones_lost_holders")
         ]
-        yield ZoneStatus(held, closed, shut, too_fast, tuple([pair.partition(":")[::2] for pair in pairs]))
+        lost_holders = tuple([pair.partition(":")[::2] for pair in pairs])
+        yield ZoneStatus(held, closed, shut, too_fast, lost_holders, entries.get("zone_awaited", ""))

@@ -93,9 +93,16 @@ def test_robots_that_wait_for_each_other_are_an_alarm(reason):
 
 def test_a_queue_is_no_alarm_while_its_head_gets_on_unless_it_starves():
     def fleet(now):
-        return [waits_for("b"), waits_for("zone gate"), status("travelling", now / 10, {"held": ("gate",)})]
+        at_gate = status("travelling", zones={"awaited": "gate"}, reason=Reason.WAITING)
+        return [waits_for("b"), at_gate, status("travelling", now / 10, {"held": ("gate",)})]
 
     assert first_alarms(fleet, 700) == {"standstill a": STARVED_S, "standstill b": STARVED_S}
+
+
+def test_a_robot_that_waits_for_one_that_was_taken_out_asks_for_the_order_again():
+    waits = status(mode="in doubt", reason=Reason.WAITING_FOR_ROBOT, awaited=("c",))
+    assert "awaited c a" not in first_alarms(lambda _: [waits, status(), None], 10)
+    assert first_alarms(lambda _: [waits, status(taken_out=("c",)), None], 10) == {"awaited c a": RAISE_S}
 
 
 def test_a_queue_behind_a_planned_stay_is_no_alarm_but_one_behind_a_parked_robot_is():

@@ -254,6 +254,18 @@ def test_names_that_no_robot_has_are_given_up_with_an_alarm_and_submissions_go_o
     assert [bool(each.report_of(TaskStatus).alarm) for each in client.statuses().values()] == [True, False, True]
 
 
+def test_a_robot_can_be_declared_off_the_floor_once_it_is_silent(swarm):
+    client = swarm.connect("ada")
+    with pytest.raises(NotFoundError):
+        swarm.result(client.free_robot("bot_9"))
+    swarm.wait(3.0)
+    swarm.engine.switch_off(2)
+    swarm.until(lambda: "bot_2" in client.statuses()["bot_0"].lost)
+    swarm.wait(1.0)
+    swarm.result(client.free_robot("bot_2"))
+    swarm.until(lambda: client.statuses()["bot_0"].taken_out == ("bot_2",), 5.0)
+
+
 def test_a_viewer_reads_but_changes_nothing(swarm):
     viewer = swarm.connect("guest")
     swarm.submit(swarm.connect("wms"), {"name": "a", "stops": [{"place": "belt_0", "stay_s": 99}]})
