@@ -70,6 +70,7 @@ class ChargingTask:
     closed: tuple[int, ...] = ()  # docks that the robot must not enter
     token: Token | None = None  # to present to the dock
     turn: int = FIRST + 1  # priority among robots blocked by links; lower goes first
+    awaits_news: bool = False  # only a message can end its wait: a permit, or the reopening of a zone
 
 
 def _open(_: Array, __: Array) -> bool:
@@ -462,9 +463,10 @@ class ChargingPlanner:
         if self._is_cut_off(queue):
             dock = min(self._barred & self._docks_of(queue), key=lambda each: self._distances.ways[each].cost)
             what = f"waiting for {self.docks[dock].name}: a closed zone or a door bars the way"
-            return ChargingTask(what, self.middle[dock], closed)
+            return ChargingTask(what, self.middle[dock], closed, awaits_news=True)
         dead = ", ".join(self.docks[dock].name for dock in self._supply.failed)
-        return ChargingTask(f"waiting for {queue}{f': no power at {dead}' if dead else ''}", None, closed)
+        what = f"waiting for {queue}{f': no power at {dead}' if dead else ''}"
+        return ChargingTask(what, None, closed, awaits_news=True)
 
     def _spot(self, dock: int, number: int, neighbours: Neighbours) -> Array:
         """Return the position to take on a dock, (2,) m: the assigned slot, unless another robot occupies it."""

@@ -50,6 +50,7 @@ class ChargingComponent(SystemComponent):
         self.errand = ChargingTask()
         self._trip: Trip | None = None  # to a dock at a named place, while the robot may enter it
         self._tick = 0
+        self._is_unheard = False  # it drives on out of radio contact
         self._place: Array = np.zeros(2)  # m, where the robot is
 
     @classmethod
@@ -109,6 +110,7 @@ class ChargingComponent(SystemComponent):
             self._fence = fence
             self.charging.keep_to(fence)
         self._place = context.reference[:2]
+        self._is_unheard = context.is_unheard
         self.charging.is_idle = self._robot.energy.is_idle
         self.charging.occupancy.territories = self._robot.territories.table.entries
         self.charging.occupancy.taken_out = taken_out(self._robot.config, self._robot.active_orders, context.neighbours)
@@ -139,6 +141,8 @@ class ChargingComponent(SystemComponent):
     def intent(self) -> Intent | None:
         if not self.errand.what:
             return None
+        if self.errand.awaits_news and self._is_unheard:
+            return Intent(awaits_log=True)
         trip = Intent() if self._trip is None else self._trip.intent()
         return replace(trip, goal=None, steer=self._steer, path=self._path, is_dock_visit=True)
 

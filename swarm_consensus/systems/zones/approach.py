@@ -72,10 +72,10 @@ class ZoneApproach:
         task, guide = self._robot.active_orders.task, self._robot.planner.guidance
         waits, retreat = self.awaited is not None, self._retreat
         was_leaving = retreat is not None and retreat.is_active
-        exit_place = None if retreat is None else retreat.update(context, way, touched & self.limited, waits)
+        exit_place = None if retreat is None else retreat.update(context, way, touched & self.limited, waits, apart)
         if was_leaving and exit_place is None:
             self._paused = now + _PAUSE_S
-        way = way if exit_place is None else guide.way(here, exit_place)
+        way = None if self.stands_aside else way if exit_place is None else guide.way(here, exit_place)
         crossing = (
             Crossing()
             if way is None
@@ -100,6 +100,11 @@ class ZoneApproach:
             exit_place = way[-1]  # cohesion would keep it with those that wait
         traffic.diversion = exit_place if self._place is None else self._place
         traffic.barred = gated - touched - (ahead | crossing.later if self.awaited is None else set())
+
+    @property
+    def stands_aside(self) -> bool:
+        """Whether the robot rests outside the zone in which it was parked, while others use that."""
+        return self._retreat is not None and self._retreat.stands_aside
 
     def _apart(self, context: TickContext) -> float:
         return max(context.neighbours.widest, 2.0 * self._traffic.layout.clearance) + _MARGIN

@@ -176,9 +176,11 @@ class ZonesComponent(SystemComponent):
         here, place = situation.position, self._traffic.diversion
         contact = None if self._coverage is None else self._coverage.place
         place = place if contact is None else contact
+        if self._approach.stands_aside:
+            return replace(preferred, velocity=np.zeros(len(here)), arrived=True, pushing=False, left=None)
         if contact is None and self._approach.awaited is None and self._door_ahead() is not None:
             velocity = np.zeros(len(here))
-        elif self._approach.facing is not None:
+        elif contact is None and self._approach.facing is not None:
             velocity = np.zeros(len(here))
             velocity[:2] = self._turning(situation, self._approach.facing)
         elif place is not None:
@@ -259,6 +261,7 @@ class ZonesComponent(SystemComponent):
             shut=self._names(self._shut),
             too_fast=self._names(self._recent(self._too_fast, _ALARM_S)),
             lost_holders=self._lost_holders,
+            awaited=self._traffic.awaited,
         )
         return {"reports": (report,)}
 

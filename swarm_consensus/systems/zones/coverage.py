@@ -6,8 +6,11 @@ that it has given up. See "Dead spots" in docs/specification/zones.md.
 
 from __future__ import annotations
 
+import math
 from collections import deque
 from typing import Final
+
+import numpy as np
 
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tick_context import TickContext
@@ -15,6 +18,8 @@ from swarm_consensus.systems.zones.access import ZoneAccess
 from swarm_consensus.utilities.arrays import Array
 
 _EARLIER_S: Final = 1.0  # before the last frame was received, at which a robot was well within the coverage
+_DEEPER: Final = 1.0  # m towards an access point, of the second place at which it seeks contact
+_ATTEMPT_S: Final = 6.0  # for which it tries each of the two
 
 
 class ZoneCoverage:
@@ -33,6 +38,9 @@ class ZoneCoverage:
     def __init__(self, config: AgentConfig, access: ZoneAccess) -> None:
         self._access = access
         self._is_used = config.teammates is not None  # other robots stop where the coverage ends
+        self._access_points = () if config.teammates is None else config.teammates.access_points
+        self._attempt = round(_ATTEMPT_S * config.rate)
+        self._missed = 0  # ticks without contact near the place at which it last had some
         self._touched: set[int] = set()
         self._track: deque[Array] = deque(maxlen=2 * config.max_age + round(_EARLIER_S * config.rate))  # in contact
         self.kept: dict[int, int] = {}  # each with the tick at which it left
@@ -50,7 +58,20 @@ class ZoneCoverage:
         if context.is_unheard and not needed <= access.permitted:
             self.sought |= needed
         self.sought &= ahead.difference(touched, access.shut)
-        self.place = self._track[0] if self._track and not self.sought <= access.permitted else None
+        if self._track and not self.sought <= access.permitted:
+            self.place = self._place_of_contact(context)
+        else:
+            self.place = None
+            self._missed = 0
+
+    def _place_of_contact(self, context: TickContext) -> Array:
+        """Return where it last had contact. That may be the very edge, so in turns it tries nearer an access point."""
+        last = self._track[0]
+        self._missed += context.is_unheard and math.dist(context.reference[:2], last) < 2.0 * _DEEPER
+        if not self._access_points or self._missed // self._attempt % 2 == 0:
+            return last
+        nearest = np.array(min(self._access_points, key=lambda point: math.dist(point, last)))
+        return last + (nearest - last) * _DEEPER / max(math.dist(nearest, last), _DEEPER)
 
     def _keep(self, context: TickContext, touched: set[int]) -> None:
         """Keep each zone until the log has committed a renewal that the robot proposed after it had left."""

@@ -4,6 +4,7 @@ import pytest
 from two_halls import OPERATED, arrive, box, halls, judged, opening, order, report, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.systems.zones.status import read
 
 ROOM = {"name": "room", "polygon_m": box(-1, -5, 5, 5), "capacity": 1}
 SMALL_REGIONS = {"rate_hz": 10, "redundancy": 0, "lost_after_s": 2.5}  # a lost robot has then gone less than 3 m
@@ -47,6 +48,7 @@ def test_a_robot_that_fails_inside_keeps_its_place_until_an_operator_frees_it() 
     sim = Simulation(world)
     until(sim, 39.0)  # more than two leases after the failure
     assert sim.state.status[1].detail == "zone room"
+    assert next(read(report(sim, 1).entries())).awaited == "room"
     assert report(sim, 1).lost_holders == (("room", "r0"),)
     arrive(sim)
     assert judged(sim)["entries"] == {"room": 2}
@@ -148,3 +150,24 @@ def test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place() -> None:
     until(sim, 40.0)
     assert sim.state.positions[0, 0] > -1.0
     assert judged(sim)["entries"] == {"room": 1}
+
+
+@pytest.mark.slow
+@pytest.mark.release
+def test_a_parked_robot_stays_out_of_its_zone_until_the_other_has_passed() -> None:
+    """The zone of a bay covers half of a corridor, whose other half is just wide enough to wait in."""
+    world = halls([[2, -1], [7, -3.1]], [], zones=[{"name": "bay", "polygon_m": box(6, -4, 8, -1), "capacity": 1}])
+    world |= {
+        "bounds_m": [[0, -4], [14, 0]],
+        "obstacles": [{"polygon_m": box(0, -4, 6, -2)}, {"polygon_m": box(8, -4, 14, -2)}],
+        "vehicles": {"cart": {"kind": "rover", "radius_m": 0.25, "speed_m_s": 0.8, "localisation_m": [0.05, 0]}},
+        "radio": {"range_m": 40},
+        "mission": {"behaviour": "tasks"},
+        "tasks": [{"name": "order", "robots": ["r0"], "stops": [{"at_m": [3, -1]}, {"at_m": [13, -1]}]}],
+    }
+    sim = Simulation(world)
+    until(sim, lambda state: state.time > 0.0 and report(sim, 0).held)
+    while sim.state.positions[0, 0] < 8.0:
+        assert report(sim, 0).held
+        sim.step()
+    until(sim, lambda state: state.positions[1, 1] < -2.8)

@@ -1,8 +1,11 @@
 """A robot never depends on a lease, or an answer of a door, that it cannot obtain where it is."""
 
 import json
+from itertools import groupby
+from types import SimpleNamespace
 from typing import Any
 
+import numpy as np
 import pytest
 from support.zoned_world import zone
 from two_halls import box, halls, judged, report, until
@@ -10,9 +13,10 @@ from two_halls import box, halls, judged, report, until
 from swarm_consensus import Simulation
 from swarm_consensus.safety.zones import Zone
 from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.systems.zones.device import DoorExecutor
+from swarm_consensus.systems.zones.approach import ZoneApproach
+from swarm_consensus.systems.zones.component import ZonesComponent
+from swarm_consensus.systems.zones.coverage import ZoneCoverage
 from swarm_consensus.systems.zones.doors import DoorClient, DoorResult
 from swarm_consensus.systems.zones.status import ZoneStatus
 
@@ -43,16 +47,10 @@ def store(*access_points: list[float], **keys: Any) -> dict[str, Any]:
     } | keys
 
 
-def run_with_doors_on_the_radio(world: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> list[Any]:
-    """Deliver while the executor hears only robots that an access point covers. Return the zones' reports."""
-    access_points, listen, reports = access_points_of(parse(json.dumps(world), "store")), DoorExecutor.listen, []
+def deliver(world: dict[str, Any]) -> list[Any]:
+    """Return the zones' reports until the order is done."""
+    reports = []
     with Simulation(world, physics="kinematic") as simulation:
-
-        def listen_in_range(executor: DoorExecutor, now: Any, frames: list[bytes | None]) -> None:
-            covered = are_covered(access_points, simulation.state.positions[:, :2].tolist())
-            listen(executor, now, [frame if has else None for frame, has in zip(frames, covered, strict=True)])
-
-        monkeypatch.setattr(DoorExecutor, "listen", listen_in_range)
         while not any(task.state == "done" for task in simulation.tasks()):
             state = simulation.step()
             assert not simulation.done, (state.positions[1], state.status[1].text)
@@ -62,21 +60,56 @@ def run_with_doors_on_the_radio(world: dict[str, Any], monkeypatch: pytest.Monke
 
 
 @pytest.mark.slow
-def test_a_robot_keeps_the_door_for_its_way_back_and_nobody_reports_it_lost(monkeypatch: pytest.MonkeyPatch) -> None:
-    reports = run_with_doors_on_the_radio(store(HALL), monkeypatch)
+def test_a_robot_keeps_the_door_for_its_way_back_and_nobody_reports_it_lost() -> None:
+    reports = deliver(store(HALL))
     assert any(report.held for report in reports)
     assert not any(report.lost_holders or report.shut for report in reports)
 
 
 @pytest.mark.slow
 @pytest.mark.release
-def test_a_robot_asks_for_a_door_in_a_dead_spot_from_where_it_has_contact(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("is_in_line", [False, True])
+def test_a_robot_asks_for_a_door_in_a_dead_spot_from_where_it_has_contact(
+    is_in_line: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def face_door_out_of_contact(approach: ZoneApproach, *_: object) -> None:
+        is_returning = approach._robot.components.find(ZonesComponent)._coverage.place is not None
+        approach.facing = np.array([1.0, 0.0]) if is_returning else None
+
+    if is_in_line:
+        monkeypatch.setattr(ZoneApproach, "_face_door", face_door_out_of_contact)
     world = store([0.5, 4], tasks=[{"name": "order", "stops": [{"at_m": [8, 0]}, {"at_m": [2, 2]}]}])
     world["radio"]["range_m"] = 3.5
     world["robots"][1]["position_m"] = [1, 3]
     world["bounds_m"] = [[-6, -4], [11, 7]]
     world["robots"][0]["position_m"] = [-1.5, 6]
-    run_with_doors_on_the_radio(world, monkeypatch)
+    deliver(world)
+
+
+def test_a_robot_that_finds_no_contact_at_the_edge_of_the_coverage_tries_nearer_an_access_point() -> None:
+    config = SimpleNamespace(teammates=SimpleNamespace(access_points=((-3.0, 0.0), (9.0, 0.0))), rate=10, max_age=5)
+    coverage = ZoneCoverage(config, SimpleNamespace(permitted=frozenset(), shut={}, leases=None))
+    places = []
+    for tick in range(150):
+        context = SimpleNamespace(tick=tick, reference=np.zeros(3), is_unheard=tick > 0)
+        coverage.update(context, frozenset([0]), set(), {0})
+        places.append(None if coverage.place is None else tuple(coverage.place))
+    assert [place for place, _ in groupby(places)] == [None, (0, 0), (-1, 0), (0, 0)]
+
+
+@pytest.mark.slow
+def test_a_robot_that_waits_for_a_dock_returns_into_contact() -> None:
+    world = store(zones=[], obstacles=[], tasks=[], duration_s=30)
+    world |= {
+        "radio": {"range_m": 4, "access_points_m": [[1, 3]]},
+        "agreement": {"voters": ["server"], "permits": {}},
+        "docks": [{"name": "dock", "position_m": [1, 1], "reach_m": 0.5}],
+        "battery": {"capacity_j": 5000, "start": {"cart": 0.06}},
+    }
+    world["robots"][1] |= {"position_m": [5.5, 3], "heading_rad": 3.14}
+    world["vehicles"]["cart"]["scanner"] = {"beams": 180, "rate_hz": 5, "thinnest_m": 0.25, "range_m": 4}
+    simulation = Simulation(world, physics="kinematic")
+    until(simulation, lambda state: state.time > 0 and state.status[1].errand == "driving to dock")
 
 
 @pytest.mark.slow
