@@ -3,13 +3,19 @@
 from __future__ import annotations
 
 import argparse
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import _support  # noqa: F401
+import campaign
 from campaign.cases import Case
 from campaign.findings import Finding, failures
 from campaign.runs import run
+from experiments.campaign import carried_on, options
+from experiments.records import Tally, fingerprint, read
 from joblib import Parallel, delayed
+
+import swarm_consensus
 
 
 def chosen_seeds(description: str, runs: int) -> range:
@@ -39,3 +45,33 @@ def search(case_of: Callable[[int], Case], seeds: range) -> tuple[int, int]:
         if (done := seeds.index(seed) + 1) % 50 == 0:
             print(f"{done} of {len(seeds)} runs", flush=True)
     return failed, jams
+
+
+def recorded_options(description: str, runs: int) -> argparse.ArgumentParser:
+    """Return the command line of a search that can be resumed; `runs` is the default number of seeds."""
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("runs", type=at_least(1), nargs="?", default=runs, help=f"number of runs ({runs})")
+    parser.add_argument("--first", type=at_least(0), default=0, help="seed of the first run (0)")
+    options(parser)
+    return parser
+
+
+def at_least(least: int) -> Callable[[str], int]:
+    def integer(text: str) -> int:
+        if int(text) < least:
+            raise argparse.ArgumentTypeError(f"is {text}, must be at least {least}")
+        return int(text)
+
+    return integer
+
+
+def recorded(
+    tallied: Callable[[str, range], Tally], seeds: range, chosen: argparse.Namespace, variant: str = "", size: int = 1
+) -> Iterator[Tally]:
+    """Yield the tally of each `size` seeds: from the record if it has one for this source and `variant`, else anew."""
+    folders = [Path(package.__file__).parent for package in (campaign, swarm_consensus)]
+    code = fingerprint(path for folder in folders for path in sorted(folder.rglob("*.py"))) + variant
+    done = {each.first: each for each in read(chosen.record, Tally) if each.code == code and each.first in seeds}
+    yield from done.values()
+    due = [seeds[index : index + size] for index in range(0, len(seeds), size)]
+    yield from carried_on((delayed(tallied)(code, part) for part in due if part.start not in done), chosen)

@@ -28,21 +28,19 @@ import sys
 import tempfile
 import time
 from collections import Counter
+from functools import partial
 from pathlib import Path
 
 import _support
-import campaign
+from _seeds import recorded
 from campaign import shrinking
 from campaign.contacts.search import PER_CROSSING, aimed_case
 from campaign.findings import JAM, OUTSIDE, failures
 from campaign.runs import run
-from experiments.campaign import carried_on, options
-from experiments.records import Tally, fingerprint, read
-from joblib import delayed
+from experiments.campaign import options
+from experiments.records import Tally
 from mutants import catalogue
 from source_mutants import applied, copy_checkout
-
-import swarm_consensus
 
 COUNTED = {"Failed": "failed", "Contacts outside the assumptions": OUTSIDE, "Ended in a jam": JAM}
 
@@ -60,14 +58,8 @@ def tallied(code: str, seeds: range, physics: str) -> Tally:
 
 def search(seeds: range, chosen: argparse.Namespace) -> bool:
     """Run the remaining seeds, print the counts and the failures, and return whether there are any."""
-    folders = [Path(package.__file__).parent for package in (campaign, swarm_consensus)]
-    code = fingerprint(path for folder in folders for path in sorted(folder.rglob("*.py"))) + chosen.physics
-    tallies = [each for each in read(chosen.record, Tally) if each.code == code and each.first in seeds]
-    done = {each.first for each in tallies}
-    due = [seeds[index : index + PER_CROSSING] for index in range(0, len(seeds), PER_CROSSING)]
-    for tally in carried_on(
-        (delayed(tallied)(code, part, chosen.physics) for part in due if part.start not in done), chosen
-    ):
+    tallies = []
+    for tally in recorded(partial(tallied, physics=chosen.physics), seeds, chosen, chosen.physics, PER_CROSSING):
         tallies.append(tally)
         if tally.violations and chosen.exit_first:
             print(tally.violations[0])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import cmath
 import math
 from collections import defaultdict
 from collections.abc import Sequence
@@ -39,6 +40,18 @@ def interval(rng: Random) -> tuple[float, float]:
 
 def rectangle(x: float, y: float, half_x: float, half_y: float) -> list[list[float]]:
     return [[round(x + a * half_x, 2), round(y + b * half_y, 2)] for a, b in ((-1, -1), (1, -1), (1, 1), (-1, 1))]
+
+
+def turned(part: Any, angle: float) -> Any:
+    """Rotate all points and directions of a world about its origin."""
+    if isinstance(part, dict):
+        rotated = {key: value if key == "vehicles" else turned(value, angle) for key, value in part.items()}
+        angles = sorted(part.keys() & {"direction_rad", "heading_rad"})
+        return rotated | {key: math.remainder(part[key] + angle, math.tau) for key in angles}
+    if isinstance(part, list) and part and isinstance(part[0], float):
+        point = complex(*part) * cmath.rect(1.0, angle)
+        return [round(point.real, 3), round(point.imag, 3)]
+    return [turned(each, angle) for each in part] if isinstance(part, list) else part
 
 
 class Site:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 JAM = "jam"  # arrival is not guaranteed, so this kind of finding is counted, and fails no run
 OUTSIDE = "contact outside the assumptions"  # counted too
+CUT_OFF = "empty battery with no way to a dock"  # counted too
 _EVENTUAL = (  # expectations that may still be open; some names go on with that of a quantity or a choice
     *("tasks_done", "orders_agree", "active_by_s", "decided_alike", "barriers_at_least"),
     *("mean_within", "agreed_within", "chosen_within"),
@@ -28,4 +29,4 @@ class Finding:
 
 
 def failures(findings: Iterable[Finding]) -> list[Finding]:
-    return [each for each in findings if each.kind not in (JAM, OUTSIDE)]
+    return [each for each in findings if each.kind not in (JAM, OUTSIDE, CUT_OFF)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections import deque
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -55,7 +56,9 @@ def _log_reports(statuses: Iterable[Status | None]) -> list[LogStatus]:
 class GroundTruthJudge:
     """Observes an engine from its first tick. `Script` explains the other parameters."""
 
-    def __init__(self, engine: Engine, calm_s: float, settle_s: float, duties: tuple[str, ...]) -> None:
+    def __init__(
+        self, engine: Engine, calm_s: float, settle_s: float, duties: tuple[str, ...], history_s: float = math.inf
+    ) -> None:
         self._engine = engine
         self._calm_s = calm_s
         self._settle_s = settle_s
@@ -63,7 +66,8 @@ class GroundTruthJudge:
         self._scenario = engine.scenario
         self._monitor = Monitor(engine.scenario, engine.robots, engine.world.substeps)
         self._closures = ClosureJudge(engine.scenario, engine.robots)
-        self._records: list[TickRecord] = []
+        kept = None if math.isinf(history_s) else math.ceil(history_s * engine.scenario.control.rate_hz)
+        self._records: deque[TickRecord] = deque(maxlen=kept)
         self._counts_at_calm: dict[str, int] = {}
         engine.observers += [self._monitor, self]
 

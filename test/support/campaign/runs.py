@@ -31,7 +31,7 @@ def run(case: Case, make_agent: Callable[..., Agent] = Agent) -> list[Finding]:
 
 def _until_settled(case: Case, engine: Engine, make_agent: Callable[..., Agent]) -> list[Finding]:
     script = case.script(engine, case)
-    judge = GroundTruthJudge(engine, script.calm_s, script.settle_s, script.duties)
+    judge = GroundTruthJudge(engine, script.calm_s, script.settle_s, script.duties, script.history_s)
     loop = TickLoop(engine, make_agent=make_agent, overruns=script.overruns)
     script.begin(loop)
     next_check = script.calm_s + script.settle_s + 1.0

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
@@ -36,6 +37,8 @@ class Script:
         The assumptions that the world may break by itself. A contact that such a breach concerns is only counted.
     overruns
         The computers' late ticks; None if computing takes no time.
+    history_s
+        For how long the judge keeps the records of ticks. It needs all to judge halts, links and that work resumes.
     findings
         What the script's own checks have found. The first finding ends the run.
     """
@@ -45,6 +48,7 @@ class Script:
     jammed_s = CALM_S + SETTLE_S + WATCH_S
     duties: tuple[str, ...] = ()
     overruns: Overruns | None = None
+    history_s = math.inf
 
     def __init__(self, engine: Engine, case: Case) -> None:
         self.engine = engine

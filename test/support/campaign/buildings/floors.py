@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import cmath
-import math
 from random import Random
 from typing import Any
 
-from campaign.draft import between, rectangle
+from campaign.draft import between, rectangle, turned
 
 CALM_S = 30.0  # all faults have ended by then
 PATIENCE_S = 480.0  # four robots may each pass three times, and a rectangle needs 40 s for an airlock
@@ -49,7 +47,7 @@ def draw_floor(seed: int) -> dict[str, Any]:
         "duration_s": CALM_S + PATIENCE_S,
     }
     world |= _work(rng, names, starts, places) | _closure(rng, zones)
-    return _turned(world, rng.choice([0.0, between(rng, -3.0, 3.0)]))
+    return turned(world, rng.choice([0.0, between(rng, -3.0, 3.0)]))
 
 
 def _partition(rng: Random, least: float) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
@@ -120,14 +118,3 @@ def _work(rng: Random, names: list[str], starts: list[list[float]], places: list
         return {"mission": {"behaviour": "tasks"}, "tasks": tasks, "expect": {"tasks_done": len(tasks)}}
     routes = {name: [rng.choice(places), [-x, y]] for name, (x, y) in zip(names, starts, strict=True)}
     return {"mission": {"behaviour": "go_to", "routes_m": routes}}
-
-
-def _turned(part: Any, angle: float) -> Any:
-    """Rotate all points and directions of a world about its origin."""
-    if isinstance(part, dict):
-        turned = {key: value if key == "vehicles" else _turned(value, angle) for key, value in part.items()}
-        return turned | {key: math.remainder(part[key] + angle, math.tau) for key in part.keys() & {"direction_rad"}}
-    if isinstance(part, list) and part and isinstance(part[0], float):
-        point = complex(*part) * cmath.rect(1.0, angle)
-        return [round(point.real, 3), round(point.imag, 3)]
-    return [_turned(each, angle) for each in part] if isinstance(part, list) else part
