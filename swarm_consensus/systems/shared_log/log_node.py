@@ -350,5 +350,6 @@ def _waits(state: State) -> str:
         count = len(config.voters)
         return (
             f"the log has not begun: it needs {founding_quorum(count)} of its {count} voters, or fewer after a timeout"
+            " if they have not restarted; start the missing ones"
         )
     return ""
