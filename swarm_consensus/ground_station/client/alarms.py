@@ -98,9 +98,9 @@ def _log_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
 
 def _doubt_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
     """A robot that has restarted cannot rule out that one which was taken out earlier has returned meanwhile."""
+    stopped = {name: status for name, status in heard.items() if status.reason is Reason.WAITING_FOR_ROBOT}
     for absent in sorted({name for status in heard.values() for name in status.taken_out}):
-        waiting = [name for name, e in heard.items() if e.reason is Reason.WAITING_FOR_ROBOT and absent in e.awaited]
-        if waiting:
+        if waiting := [name for name, status in stopped.items() if absent in (status.detail, *status.awaited)]:
             text = f"was taken out, but others wait for it since a restart; if it is still off the floor, order {FREE}"
             yield Concern(absent, "awaited", "warning", f"{text} --to {absent} again", affects=tuple(waiting))
 

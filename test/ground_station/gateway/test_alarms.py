@@ -99,8 +99,9 @@ def test_a_queue_is_no_alarm_while_its_head_gets_on_unless_it_starves():
     assert first_alarms(fleet, 700) == {"standstill a": STARVED_S, "standstill b": STARVED_S}
 
 
-def test_a_robot_that_waits_for_one_that_was_taken_out_asks_for_the_order_again():
-    waits = status(mode="in doubt", reason=Reason.WAITING_FOR_ROBOT, awaited=("c",))
+@pytest.mark.parametrize("names", [{"detail": "c"}, {"detail": "b", "awaited": ("b", "c")}])
+def test_a_robot_that_waits_for_one_that_was_taken_out_asks_for_the_order_again(names):
+    waits = status(mode="waiting", reason=Reason.WAITING_FOR_ROBOT, **names)
     assert "awaited c a" not in first_alarms(lambda _: [waits, status(), None], 10)
     assert first_alarms(lambda _: [waits, status(taken_out=("c",)), None], 10) == {"awaited c a": RAISE_S}
 
