@@ -72,7 +72,7 @@ def _drawn(seed: int, attempt: int, tell: Callable[[str], None] | None) -> Case:
         "places": floor.stations + floor.chargers + floor.bays * (rng.random() < 0.7),
         "zones": floor.zones,
         "doors": [{"zone": "door", "opens_s": rng.choice([1.0, 3.0])}],
-        "docks": [{"name": e["name"], "place": e["name"], "reach_m": 0.6, "power_w": 1000} for e in floor.chargers],
+        "docks": [each | {"reach_m": 0.6, "power_w": 1000} for each in floor.docks],
         "battery": _battery(rng, names),
         "vehicles": {"cart": {"kind": "rover", **vehicle.keys}},
         "robots": [
@@ -113,7 +113,8 @@ class _Floor:
         berths = [remote[0], near[0], remote[1]][: rng.choice([2, 2, 3])]
         self.stations = [self._station(f"station_{index}", *berth) for index, berth in enumerate(berths)]
         chargers = 1 if robots > 3 else rng.choice([1, 2, 2])
-        self.chargers = [self._berth(f"charger_{index}", *sides.pop(), gap=0.25) for index in range(chargers)]
+        self.chargers: list[dict[str, Any]] = []  # the places of those with an approach
+        self.docks = [self._dock(f"charger_{index}", *sides.pop()) for index in range(chargers)]
         self.bays = [
             {"name": f"bay_{index}", "at_m": self._berth("", *berth, gap=0.75)["at_m"], "parking": True}
             for index, berth in enumerate([*sides, near[1]][:robots])
@@ -148,6 +149,14 @@ class _Floor:
             return {"name": name, "at_m": self._berth(name, x, y, east, north, gap=0.75)["at_m"]}
         self.walls.append(rectangle(x - 0.15 * east, y, 0.15, 0.4))
         return self._berth(name, x - 0.3 * east, y, east, north, gap=0.2)
+
+    def _dock(self, name: str, x: float, y: float, east: int, north: int) -> dict[str, Any]:
+        """Return a charger at a wall, or a pad on the floor."""
+        if self._rng.random() < 0.3:
+            gap = between(self._rng, 0.9, 1.8)
+            return {"name": name, "position_m": self._berth(name, x, y, east, north, gap)["at_m"]}
+        self.chargers.append(self._berth(name, x, y, east, north, gap=0.25))
+        return {"name": name, "place": name}
 
     def _berth(self, name: str, x: float, y: float, east: int, north: int, gap: float) -> dict[str, Any]:
         """Return a pose that faces a point of a wall in a direction."""

@@ -18,6 +18,7 @@ SHORTEST_S = 400  # in which the alarms can come and be answered
 ORDERS_PER_HOUR = 80
 _AFTER_S = 900.0  # for the orders that are open at the end
 _SMALLEST_J = 80_000.0  # whose reserve leaves half of it for work
+_UNHEARD_S = 180.0  # at least: robots turn back after a third of it, and need a minute for a station in a dead spot
 _MEAN_W = 120.0  # that a robot draws at work
 
 
@@ -55,7 +56,7 @@ def shift_case(
     charges = rng.sample([round(0.45 + 0.5 * index / (len(names) - 1), 2) for index in range(len(names))], len(names))
     capacity = max(0.5 * duration * _MEAN_W, _SMALLEST_J)
     world["battery"] |= {"capacity_j": capacity, "start": dict(zip(names, charges, strict=True))}
-    world["control"]["unheard_s"] = min(max(duration / 16.0, 90.0), 450.0)  # the default from two hours on
+    world["control"]["unheard_s"] = min(max(duration / 16.0, _UNHEARD_S), 450.0)  # the default from two hours on
     world |= {"faults": plan.computer_faults(world), "expect": {}, "duration_s": duration + _AFTER_S}
     routes = [(task["stops"][0]["place"], task["stops"][-1]["place"]) for task in tasks]
     return Case(with_guarantees(world), seed, script=partial(Shift, plan=plan, routes=routes, tell=tell))
