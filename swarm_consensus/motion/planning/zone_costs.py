@@ -82,7 +82,7 @@ class ZoneLayout:
         By zone: where the robot's centre counts as inside.
     regions
         These, then the lanes themselves, and then the part of the site in which each speed limit is the lowest.
-        The `slow` areas come last.
+        The `slow` areas come last. They lie between walls, so paths need not bend on their outlines.
     """
 
     def __init__(
@@ -95,8 +95,7 @@ class ZoneLayout:
         lanes = {index: zone.direction for index, zone in enumerate(zones) if zone.direction is not None}
         shapes = [*self.grown, *[self.polygons[index] for index in lanes]]
         self._lane_zones = list(lanes)
-        outlined = np.array([*shapes, *[area.shape for area in slow]], dtype=object)
-        self.outlines = shapely.boundary(shapely.buffer(outlined, ACROSS, join_style="mitre"))  # where paths can bend
+        self.outlines = shapely.boundary(shapely.buffer(shapes, ACROSS, join_style="mitre"))  # where paths can bend
         self._lanes = slice(len(zones), len(shapes))
         self._directions = np.array([(math.cos(angle), math.sin(angle)) for angle in lanes.values()]).reshape(-1, 2)
         extras = [_LEASED * (zone.capacity > 0) for zone in zones] + [0.0] * len(lanes)
@@ -186,6 +185,8 @@ class ZoneTraffic:
         Where it goes instead of to its goal, (2,) m: to wait for a zone, or to leave one. None if it goes on.
     awaited
         The name of the zone for whose lease, door or reopening it waits; '' if there is none.
+    has_turn
+        Whether it holds the leases for the zones ahead. It then outranks the robots that wait for them.
     queues
         By zone, the number of other robots that hold it or wait for it, if any do.
     """
@@ -197,6 +198,7 @@ class ZoneTraffic:
         self.permitted: frozenset[int] = frozenset()
         self.diversion: Array | None = None
         self.awaited = ""
+        self.has_turn = False
         self.queues: dict[int, int] = {}
         self._doors = {index: capsule_of(layout.polygons[index]) for index, e in enumerate(layout.zones) if e.door}
 

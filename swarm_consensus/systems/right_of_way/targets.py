@@ -66,8 +66,10 @@ class TargetFinder:
             goal = self._own_goal(situation, preferred, plans)
             if goal is None:
                 return None
-            queues = winner.has_queued and not winner.has_turn
-            return TrafficTarget(goal, TargetKind.GOAL, stay, queues, not winner.takes_turns, winner.has_turn)
+            zones = self._robot.planner.zones
+            has_turn = winner.has_turn or (zones is not None and zones.has_turn and not winner.has_queued)
+            queues = winner.has_queued and not has_turn
+            return TrafficTarget(goal, TargetKind.GOAL, stay, queues, not winner.takes_turns, has_turn)
         if not winner.is_dock_visit:
             return TrafficTarget(path[0], TargetKind.STEERED, stay)
         waits = math.dist(path[0], situation.position[:2]) == 0.0

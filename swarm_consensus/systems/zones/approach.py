@@ -99,6 +99,7 @@ class ZoneApproach:
         if exit_place is None and way is not None and task.behaviour == "flocking" and crossing.distance < reach:
             exit_place = way[-1]  # cohesion would keep it with those that wait
         traffic.diversion = exit_place if self._place is None else self._place
+        traffic.has_turn = self.awaited is None and bool(self.needed or touched & self.limited)
         traffic.barred = gated - touched - (ahead | crossing.later if self.awaited is None else set())
 
     @property
