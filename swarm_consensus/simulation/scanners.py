@@ -211,7 +211,7 @@ class _DriverScanner(_Scanner):
         """Return the true ranges of a sweep that ends now, m, each from the scanner's pose at its own time."""
         times, origins, headings = zip(*self._track, strict=True)
         when = times[-1] - self._duration * _shares(count)[:: 1 if self._model.last_beam_first else -1]
-        places = np.interp(when, times, origins)
+        places = np.asarray(np.interp(when, times, origins), complex)
         if max(headings) - min(headings) >= math.pi:
             headings = tuple(np.unwrap(headings))
         angles = np.interp(when, times, headings) + first + step * np.arange(count)
