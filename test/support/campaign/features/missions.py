@@ -39,6 +39,8 @@ def tasks(draft, rng):
     draft.append("tasks", name="visit", at_s=between(rng, 0, CALM_S), stops=[{"at_m": third, "stay_s": 1}])
     draft.append("tasks", name="last", at_s=CALM_S, stops=[{"at_m": last}])
     draft.set("expect", tasks_done=3)
+    if rng.random() < 0.5:  # a deadline that is at risk, or missed
+        rng.choice(draft.world["tasks"])["due_s"] = rng.choice([2, 15, 40])
 
 
 @feature(_runs("patrol"))

@@ -1,5 +1,6 @@
 """Properties of the radio that last for the whole run, and the control settings that concern it."""
 
+from campaign.draft import interval
 from campaign.feature import feature
 
 
@@ -32,8 +33,17 @@ def blocking_walls(draft, rng):
 
 @feature(lambda case: case.scenario.radio.access_points_m)
 def access_points(draft, rng):
-    """Even with a short range, they cover the floor where no wall is in the way."""
+    """Even with a short range, they cover the floor where no wall is in the way.
+
+    A computer that is wired to them may be the log's only voter, and may lose its power for a while.
+    """
     draft.set("radio", access_points_m=[[round(side * 0.5 * draft.site.half_x, 2), 0.0] for side in (-1, 1)])
+    is_refused = draft.drones or draft.features & {"apart", "added_robot", "squads"}
+    if "log" in draft.features and not is_refused and rng.random() < 0.5:
+        draft.set("agreement", computers=["office"])
+        if "crashes" in draft.features:
+            begin, end = interval(rng)
+            draft.append("faults", robot="office", crash_s=begin, restart_s=end)
 
 
 @feature(lambda case: case.scenario.control.redundancy == 0)

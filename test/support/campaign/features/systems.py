@@ -186,7 +186,11 @@ def added_robot(draft, rng):
 
 @feature(lambda case: case.scenario.notices, needs="anywhere", robots=3)
 def retirement(draft, rng):
+    """An operator takes a retired rover off the floor, and declares that."""
     at_s = between(rng, 8, CALM_S - 3)
     robot = draft.switch_off(rng, at_s, END_S, [pick(rng, draft.workers[1:])])
     draft.append("notices", at_s=at_s, robot=robot, word="retire")
+    if "operators" in draft.features and robot not in draft.drones:
+        draft.append("faults", robot=robot, crash_s=round(at_s + 6.0, 2), removed_s=round(at_s + 7.0, 2))
+        give_order(draft, round(at_s + 9.0, 2), "free", to=[robot])
     draft.allow_stranded_load()
