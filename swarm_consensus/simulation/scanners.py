@@ -218,7 +218,8 @@ class _DriverScanner(_Scanner):
         pieces = max(math.ceil(abs(places[-1] - places[0]) / _PIECE), len(times) - 1, 2)
         starts, counts = _pieces(count, min(pieces, _MOST_PIECES, count // 2))
         steps = np.maximum((angles[starts + counts - 1] - angles[starts]) / (counts - 1), 1e-6)
-        fan = Fan(np.add.reduceat(places, starts) / counts, angles[starts], steps, counts)
+        middles = np.asarray(np.add.reduceat(places, starts) / counts, np.complex128)
+        fan = Fan(middles, angles[starts], steps, counts)
         scene.add_to(fan, self.row, beam_range)
         return fan.ranges
 

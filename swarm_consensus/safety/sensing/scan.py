@@ -59,7 +59,7 @@ class Scan:
         origins, directions = _beams(
             first, self.step, len(ranges), self.time_increment, *self.position[:2], *self.velocity
         )
-        return (origins + ranges * directions).T.copy()
+        return np.ascontiguousarray((origins + ranges * directions).T)
 
     def widened(self, error: float, reach: float) -> Scan:
         """Return a scan whose valid beams, less `error`, m, end before each place where a return may really be.
