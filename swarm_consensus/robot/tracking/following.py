@@ -415,7 +415,9 @@ def speed_share(
         bound = traits.tracking if margin is None else margin.bound
         cosine, sine = math.cos(heading), math.sin(heading)
         forward, left = cosine * u + sine * v, cosine * v - sine * u
-        share = traits.drive.admitted(cosine * y - sine * x, left, bound, period, forward < 0.0, reached * max(forward, 0.0))
+        share = traits.drive.admitted(
+            cosine * y - sine * x, left, bound, period, forward < 0.0, reached * max(forward, 0.0)
+        )
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
     return share

@@ -2,12 +2,13 @@
 
 import numpy as np
 import pytest
+import shapely
 from two_halls import box, until
 
 from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
-from swarm_consensus.robot.guidance.destination_queue import out_of_the_way
+from swarm_consensus.robot.guidance.waiting_place import waiting_place
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.zones import Zone
 
@@ -17,22 +18,27 @@ WALLS = [np.array(box(1.9, low, 2.1, high), float) for low, high in ((-5, -0.6),
 AISLE = ZoneTraffic(ZoneLayout((Zone("aisle", tuple(map(tuple, box(1, -5, 3, 5))), capacity=1),), 1.0, 0.4))
 
 
-def waits_at(wanted, walls=(), zones=None):
+def waits_at(way_out=((5, 0), (-6, 0)), rank=0, walls=(), zones=None):
+    """For a separation of 2 m, a robot passes another at full speed from 2.8 m."""
     guide = planner_for(list(walls), FENCE, 0.4)
-    return out_of_the_way(CORRIDOR, np.array(wanted, float), np.array((0.8, 0.0)), 2.0, guide, zones).tolist()
+    return waiting_place(CORRIDOR, np.array((-3.0, 0.0)), np.array(way_out, float), rank, 2.0, guide, zones)
 
 
-def test_a_good_place_is_kept():
-    assert waits_at([2, 0]) == [2, 0]
+@pytest.mark.parametrize("end", [(-6, 0), (-3, 4), (-3, -4)])
+def test_the_first_robot_waits_near_the_entrance_and_beside_the_way_out(end):
+    place, way_out = waits_at([(5, 0), end]), shapely.LineString([(5, 0), end])
+    assert 2.8 <= np.hypot(*(place - [5, 0])) < 2.8 + 2.0  # no other robot fits in between
+    assert way_out.distance(shapely.Point(place)) > 2.0
 
 
-@pytest.mark.parametrize(
-    ("wanted", "walls", "zones"),
-    [([6, 1.5], (), None), ([2, 0], WALLS, None), ([2, 0], (), AISLE)],
-    ids=["beside the docked robot", "in a doorway", "in a zone with a capacity"],
-)
-def test_a_robot_does_not_wait_where_the_other_cannot_dock_or_leave(wanted, walls, zones):
-    assert waits_at(wanted, walls, zones)[0] < 1.0
+def test_the_second_robot_waits_farther_away_by_more_than_the_separation():
+    first, second = [np.hypot(*(waits_at(rank=rank) - [5, 0])) for rank in (0, 1)]
+    assert second - first > 2.0
+
+
+def test_a_robot_does_not_wait_in_a_doorway_or_in_a_zone_with_a_capacity():
+    assert abs(waits_at(walls=WALLS)[0] - 2.0) > 0.8  # half the wall, the clearance, and 0.3 m to turn
+    assert not 0.3 < waits_at(zones=AISLE)[0] < 3.7
 
 
 @pytest.mark.release
