@@ -6,6 +6,7 @@ import json
 import math
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -19,9 +20,11 @@ from swarm_consensus.ground_station.gateway.forms import robot_states
 from swarm_consensus.ground_station.gateway.simulated import SimulatedSwarm
 from swarm_consensus.network.frame import decode
 from swarm_consensus.robot.admission.taken_out import EVERYWHERE, taken_out
+from swarm_consensus.robot.messages import MOVING
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.loading import examine
 from swarm_consensus.systems.shared_log.component import LogComponent
@@ -225,3 +228,16 @@ def test_the_gateway_hears_the_computer_and_the_console_does_not_draw_it() -> No
 def test_bad_input_is_named(changes: dict[str, Any], problem: str) -> None:
     problems = examine(json.dumps(office_site(**changes)), "site.yaml")[1]
     assert any(problem in each for each in problems), problems
+
+
+def test_an_arrived_robot_says_so_although_it_has_an_errand() -> None:
+    status = sc.Simulation(office_site()).step().status[0]
+    arrived = replace(status, mode=MOVING, reason=Reason.ARRIVED, detail="", errand="its scanner does not show cart_2")
+    assert arrived.text == "arrived"
+
+
+def test_the_widest_separation_counts_robots_that_are_not_heard() -> None:
+    sim = sc.Simulation(office_site(radio={"loss": 1.0}, control={"starts": "anywhere"}))
+    sim.step()
+    neighbours = sim._loop.agents[0].neighbours
+    assert (neighbours.widest_running, neighbours.widest) == (0.0, neighbours.margins.apart[1])
