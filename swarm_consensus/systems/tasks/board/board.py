@@ -346,7 +346,9 @@ class TaskBoard:
         entry = self.open.get(bid.task)
         parts = [] if entry is None else entry.parts
         part = next((each for each in parts if each.start <= bid.start < each.end), None)
-        if entry is None or part is None or part.due or (part.robot and update.robot in self.held):
+        if entry is None or part is None or part.due:
+            return False
+        if part.robot and update.robot in self.held:  # only a free part can be booked
             return False
         won = kind_of(entry.task).won_by(bid, entry, part)
         if won is None:
