@@ -104,6 +104,10 @@ def test_a_restart_in_the_dead_spot_repeats_no_action(served: int) -> None:
     until(trial, lambda _: len(begun) == served)
     crash = trial.state.time + 0.5
     sim, actions = site(faults=[{"robot": "r0", "crash_s": crash, "restart_s": crash + 0.5}])
+    until(sim, crash + 1.0)
+    # The simulated executor runs each key once, so only the status shows a repetition.
+    while (report := sim.step().status[0].report_of(TaskStatus)).done < 2:
+        assert not report.task or 2 * (report.number - 1) + report.progress >= served
     finish(sim)
     assert actions == KEYS
 
