@@ -35,8 +35,10 @@ class ContactWatch:
         heard = bits_from(liveness.lease.last, max(tick - 2 * config.max_age, 0))
         if model.base is not None:
             self.is_in_contact = bool(heard >> model.base & 1)
-        else:
-            self.is_in_contact = liveness.is_quorum(heard) or (bool(model.access_points) and heard.bit_count() > 1)
+        elif heard.bit_count() > 1:
+            self.is_in_contact = bool(model.access_points) or liveness.is_quorum(heard)
+        else:  # a single robot wins the tie against a computer, and would be a quorum wherever it is
+            self.is_in_contact = not config.computers and liveness.is_quorum(heard)
         if self.is_in_contact:
             self._last = tick
         unheard = int(tick - (liveness.boot if self._last is None else self._last)) * config.period

@@ -115,6 +115,15 @@ def test_a_replaced_computer_gets_its_vote_back_from_a_robot() -> None:
 
 
 @pytest.mark.slow
+def test_a_single_rover_that_does_not_hear_the_computer_is_out_of_contact() -> None:
+    robots = [{"name": "cart_1", "vehicle": "cart", "position_m": [-2, 1.5]}]
+    control, faults = {"separation": "scanner"}, [{"robot": "office", "crash_s": 2}]
+    loop = started(vehicles=LIDAR, robots=robots, control=control, mission=STANDING, faults=faults)
+    run_until(loop, lambda: loop.engine.time >= 2.0 + 3.0)  # longer than twice `max_age_s`
+    assert not loop.agents[0].parts.shield.filter.teammates.contact.is_in_contact
+
+
+@pytest.mark.slow
 def test_a_rover_with_a_scanner_is_in_contact_with_the_computer_and_does_not_slow_down_for_it() -> None:
     robots = [{"name": "cart_1", "vehicle": "cart", "position_m": [-2, 1.5]}]
     loop = started(vehicles=LIDAR, robots=robots, control={"separation": "scanner"}, mission=STANDING)
