@@ -178,7 +178,6 @@ class PathPlanner:
             self.budget, ZoneTraffic(layout_of(config.zones, speed, kept, slow)) if config.zones or slow else None
         )
         self._dims = config.vehicle.dims
-        self._offset: float = widest_offset(config.vehicle, speed)
         self._walls = planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
@@ -212,7 +211,8 @@ class PathPlanner:
         fence, closed = self._changes(fence)
         closed = (*closed, *self._parking, *self._borders)
         known = self._known = self._guidance(task, fence, closed)
-        self._corners = WideCorners(known, self._offset) if self._offset else None
+        offset = widest_offset(config.vehicle, config.roster[config.index].speed)
+        self._corners = WideCorners(known, offset) if offset else None
         sensed = (
             None if mapper is None else mapper.reconfigure(known, altitude, ordered, (*self._parking, *self._borders))
         )

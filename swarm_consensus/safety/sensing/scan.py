@@ -101,7 +101,8 @@ def _beams(first: float, step: float, count: int, pace: float, x: float, y: floa
 
 def masked_beams(scan: Scan, model: ScannerModel) -> NDArray[np.bool_]:
     """Return which beams lie outside the field of view or hit the robot's own body, (k,)."""
-    return _masked(scan.angle_min, scan.angle_increment, len(scan.ranges), model.field_of_view, model.mask).copy()
+    mask = tuple([(first, last) for first, last in model.mask])  # a program may have given lists
+    return _masked(scan.angle_min, scan.angle_increment, len(scan.ranges), model.field_of_view, mask).copy()
 
 
 @lru_cache(maxsize=128)

@@ -226,6 +226,10 @@ class PrioritisedPlanner:
         found, pushed, (_, x, y) = self._found, bool(reserved.crossing), direct[-1]
         # The roadmap may miss a narrow way between zones. A robot that stands in it yields only to an announced path.
         may_yield = self.known.zones is not None and disc is not None and disc.toll < math.inf
+        is_dock = self.known.zones is not None and disc is not None and disc.robot == NOBODY
+        if is_dock and (found is None or found.exhaustive) and not reserved.is_taken(x, y):
+            self.course = None  # the safety filter slides the robot along its rim, through any gap that there is
+            return MotionPlan(trip.rank, direct, stays, trip.target)
         is_cut_off = found is not None and found.exhaustive and not (may_yield and not reserved.is_taken(x, y))
         if found is None or not (is_cut_off or pushed or disc is None):
             # Far detours are left to the behaviour, whose planner knows lost robots too.
