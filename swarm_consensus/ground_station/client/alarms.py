@@ -11,6 +11,7 @@ from typing import Literal
 import msgspec
 
 from swarm_consensus.ground_station.client.concerns import JOIN_S, RAISE_S, SETTLE_S, Concern, robot_concerns
+from swarm_consensus.ground_station.client.shut_doors import ShutDoors
 from swarm_consensus.ground_station.client.standstill import WAIT_S, StandstillWatch
 from swarm_consensus.ground_station.client.zones import ZoneState, zone_states
 from swarm_consensus.robot.messages import Status
@@ -21,7 +22,7 @@ from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.systems.operators.public import FREE
 from swarm_consensus.systems.shared_log.public import LogStatus
 from swarm_consensus.systems.tasks.public import TaskStatus
-from swarm_consensus.systems.zones.public import DOOR_SHUT, LOST_HOLDER, TOO_FAST
+from swarm_consensus.systems.zones.public import LOST_HOLDER, TOO_FAST
 
 REVIEW_S = 0.25  # between two evaluations of the alarms
 
@@ -43,6 +44,7 @@ class FleetConcerns:
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
         self._standstills = StandstillWatch()
+        self._doors = ShutDoors()
         self.last: dict[str, Status] = {}  # by robot, however old
         self.gone: set[str] = set()  # robots that have left, are away, retired or taken out
 
@@ -62,7 +64,12 @@ class FleetConcerns:
             for each in robot_concerns(name, status, statuses)
             if each.kind != "battery" or not self._standstills.is_charging(name, now)
         ]
-        shared = [*_zone_concerns(zones), *_log_concerns(heard), *_doubt_concerns(heard)]
+        shared = [
+            *self._doors.review(zones, heard),
+            *_zone_concerns(zones),
+            *_log_concerns(heard),
+            *_doubt_concerns(heard),
+        ]
         return [*own, *standstills, *shared, *self._task_concerns(heard, now)]
 
     def _task_concerns(self, heard: Mapping[str, Status], now: float) -> Iterator[Concern]:
@@ -80,8 +87,6 @@ def _zone_concerns(zones: Sequence[ZoneState]) -> Iterator[Concern]:
     """Several robots may report the same condition, which is one alarm."""
     for zone in zones:
         name = zone.name
-        if zone.shut_for:
-            yield Concern("", "door_shut", "warning", DOOR_SHUT.format(name), subject=name, affects=(*zone.shut_for,))
         for robot in zone.too_fast:
             yield Concern(robot, "too_fast", "error", TOO_FAST.format(name), subject=name)
         for robot in zone.lost_holders:

@@ -262,6 +262,7 @@ class ZonesComponent(SystemComponent):
             too_fast=self._names(self._recent(self._too_fast, _ALARM_S)),
             lost_holders=self._lost_holders,
             awaited=self._traffic.awaited,
+            opened=self._names([zone for zone in self._rule.permitted if self._zones[zone].door]),
         )
         return {"reports": (report,)}
 

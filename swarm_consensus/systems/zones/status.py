@@ -24,11 +24,12 @@ class ZoneStatus(StatusReport):
     too_fast: tuple[str, ...] = ()  # the robot's odometry has recently exceeded their limits
     lost_holders: tuple[tuple[str, str], ...] = ()  # a zone, and a lost robot that keeps its place there
     awaited: str = ""  # the robot waits for its lease, its door or its reopening
+    opened: tuple[str, ...] = ()  # their doors are confirmed to be open for this robot
 
     def entries(self) -> dict[str, str]:
         lists = zip(_LISTS, (self.held, self.closed, self.shut, self.too_fast), strict=True)
         lost_holders = ",".join(map(":".join, self.lost_holders))
-        others = {"zones_lost_holders": lost_holders, "zone_awaited": self.awaited}
+        others = {"zones_lost_holders": lost_holders, "zone_awaited": self.awaited, "doors_open": ",".join(self.opened)}
         return {key: ",".join(names) for key, names in lists} | others
 
     def recorded(self) -> dict[str, str]:
@@ -44,8 +45,9 @@ class ZoneStatus(StatusReport):
 
 def read(entries: Mapping[str, str]) -> Iterator[ZoneStatus]:
     if _LISTS[0] in entries:
-        held, closed, shut, too_fast, pairs = [
-            tuple(filter(None, entries.get(key, "").split(","))) for key in (*_LISTS, "zones_lost_holders")
+        held, closed, shut, too_fast, pairs, opened = [
+            tuple(filter(None, entries.get(key, "").split(",")))
+            for key in (*_LISTS, "zones_lost_holders", "doors_open")
         ]
         lost_holders = tuple([pair.partition(":")[::2] for pair in pairs])
-        yield ZoneStatus(held, closed, shut, too_fast, lost_holders, entries.get("zone_awaited", ""))
+        yield ZoneStatus(held, closed, shut, too_fast, lost_holders, entries.get("zone_awaited", ""), opened)

@@ -111,6 +111,17 @@ def test_a_queue_behind_a_planned_stay_is_no_alarm_but_one_behind_a_parked_robot
     assert first_alarms(lambda _: [waits_for("b"), status()], 400) == {"standstill a": WAIT_S}
 
 
+@pytest.mark.parametrize(
+    ("later", "lasts"), [({}, True), ({"opened": ("gate",)}, False), ({"closed": ("gate",)}, False)]
+)
+def test_a_shut_door_is_an_alarm_until_it_opens_or_its_zone_is_closed(later, lasts):
+    watch = AlarmWatch(WORLD)
+    for now in range(40):  # the first robot forgets the door after 10 s, as in a restart
+        statuses = {"b": status(zones=later if now == 20 else {}), "a": status(zones={"shut": ("gate",) * (now < 10)})}
+        causes = [alarm.cause for alarm in watch.update(statuses, now)]
+        assert causes == ["door_shut"] * (now >= RAISE_S and (lasts or now < 21))
+
+
 def test_shuffling_and_changing_reasons_hide_no_standstill():
     def fleet(now):
         return [
