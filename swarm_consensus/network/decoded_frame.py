@@ -42,6 +42,7 @@ RESERVED: Final = frozenset(
         "view",
         "wants",
         "world",
+        "~area",
         "~pairing",
     }
 )

@@ -13,13 +13,12 @@ from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig
+from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig, Zone
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.teammate_model import TeammateModel
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import Zone
 from swarm_consensus.utilities.arrays import Array
 
 

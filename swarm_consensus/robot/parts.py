@@ -92,6 +92,7 @@ class Parts:
             territories,
             self.shield.zones,
             intents,
+            areas=None if self.neighbours.pairing is None else self.neighbours.pairing.areas,
         )
         systems.make(config.systems, shared)
         for source in systems.sources:

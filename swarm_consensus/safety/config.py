@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 
 from swarm_consensus.safety.corridor import ApproachCorridor
@@ -9,8 +10,19 @@ from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.teammate_model import TeammateModel
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import Zone
 from swarm_consensus.utilities.arrays import Array
+
+
+@dataclass(frozen=True, slots=True)
+class Zone:
+    """A zone of the world file, as it applies to one robot."""
+
+    name: str
+    corners: tuple[tuple[float, float], ...]  # m
+    speed: float = math.inf  # m/s
+    direction: float | None = None  # rad, counter-clockwise from east
+    capacity: int = 0  # 0: unlimited
+    door: bool = False
 
 
 @dataclass(frozen=True, slots=True)

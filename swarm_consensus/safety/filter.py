@@ -277,6 +277,8 @@ class SafetyFilter:
         self._avoid_unlocated(into, peers)
         if self.teammates is not None:
             self.teammates.keep(into, peers, self._gain)
+        if peers.pairing is not None:
+            peers.pairing.areas.keep(into, own, self._gain)
         if self.perception.fault is not None and self.outline is not None:  # a drone may still climb and land
             into.add_stop(UNSEEN)
         return into

@@ -3,6 +3,7 @@
 The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
 zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1. Of a rover, the
 gate also checks what its body sweeps, how fast its corners move, and the distance to teammates that it cannot hear.
+Of any vehicle, it checks the speed limits of zones.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from typing import Final
 
 from swarm_consensus.safety.body.rule import BodyRule
 from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.speed_limits import SpeedLimits
 from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.utilities.arrays import Vector, norm
@@ -23,10 +25,15 @@ class CommandGate:
     """The shield calls `open` or `close` in each step. The gate is closed before the first."""
 
     def __init__(
-        self, config: SafetyConfig, body: BodyRule | None = None, teammates: TeammateRule | None = None
+        self,
+        config: SafetyConfig,
+        body: BodyRule | None = None,
+        teammates: TeammateRule | None = None,
+        zones: SpeedLimits | None = None,
     ) -> None:
         self._teammates = teammates
         self._body = body
+        self._zones = zones
         self._vehicle = config.vehicle
         self._flies: bool = config.vehicle.dims == 3
         self._has_corners: bool = config.vehicle.footprint is not None
@@ -52,6 +59,8 @@ class CommandGate:
             self._body.momentum.note(share * linear[0], share * yaw_rate)
         if self._teammates is not None and share:
             self._teammates.path.note(share * linear[0])
+        if self._zones is not None and share:
+            self._zones.note(share * self._vehicle.fastest_point(norm(linear[0], linear[1], linear[2]), yaw_rate))
         return share
 
     def share(self, linear: Vector, yaw_rate: float, now: int) -> float:
@@ -66,6 +75,13 @@ class CommandGate:
         if now != self._tick or not is_possible:
             return 0.0
         share, teammates = self._within_limits(speed, yaw_rate), self._teammates
+        if self._zones is not None:
+            fastest = self._vehicle.fastest_point(speed, yaw_rate)
+            allowed = self._zones.allowed(forward, share * yaw_rate)
+            if allowed == 0.0:  # a turn would steer a vehicle that is still braking
+                return 0.0
+            if share * fastest > allowed * (1.0 + _ROUNDING):
+                share = allowed / fastest
         if teammates is not None and share * speed > teammates.limit:
             share = teammates.limit / speed
         if teammates is not None and self._has_corners and teammates.limit == 0.0:  # a turn moves its outline too

@@ -62,6 +62,11 @@ class Liveness:
         seat = ledger.seats[robot]
         return seat.place is not None or (seat.retired and not (seat.forced or seat.pending))
 
+    @property
+    def may_be_split(self) -> bool:
+        """Whether robots were removed without a quorum, so that two quorums need not share a robot."""
+        return self._ledger is not None and any(seat.forced for seat in self._ledger.seats)
+
     def parked_at(self, robot: int) -> complex | None:
         """Return where a robot has shut down, m; None if it is running, or an operator has said where it is."""
         place = None if self._ledger is None else self._ledger.seats[robot].place

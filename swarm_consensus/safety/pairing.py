@@ -19,7 +19,9 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import KnownPlaces
+from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.margins import Margins
+from swarm_consensus.safety.promised_areas import PromisedAreas
 from swarm_consensus.safety.teammate_model import TeammateModel
 
 TOPIC = "~pairing"  # users' notes may already have any plain word as their topic
@@ -41,22 +43,31 @@ class Pairing:
 
     Attributes
     ----------
+    areas
+        Where robots are once their states are older than `trusted`, if they have promised that.
+    lasts
+        For how long the motion that a command has begun may go on, ticks.
     keep
         The age up to which a state constrains this robot, ticks.
     trusted
         The age up to which a state excludes places that its robot cannot have reached, ticks.
     """
 
-    def __init__(self, config: SafetyConfig, model: TeammateModel, places: KnownPlaces, margins: Margins) -> None:
+    def __init__(
+        self, config: SafetyConfig, model: TeammateModel, places: KnownPlaces, margins: Margins, liveness: Liveness
+    ) -> None:
         self._config = config
         self._places = places
         self._margins = margins
+        self._liveness = liveness
         self._fresh = max(config.max_age // 2, 1)  # ticks, of a state and of a promise
-        self.keep = 2 * self._fresh + math.ceil(model.window * config.rate) + _CLOCKS
+        self.lasts = math.ceil(model.window * config.rate) + _CLOCKS
+        self.keep = 2 * self._fresh + self.lasts
         self.trusted = max(round(_TRUSTED_S * config.rate), self.keep)
         self._promised: dict[int, int] = {}  # by robot: tick of its last frame that listed this one
         self._listed = 0  # bitmap for this tick's frame
         self._tick = 0
+        self.areas = PromisedAreas(config, model.promise, liveness)
         self.states: dict[int, LastState] = {}
         self.paired: set[int] = set()
 
@@ -66,9 +77,13 @@ class Pairing:
         if listed and int.from_bytes(listed, "little") >> self._config.index & 1:
             self._promised[sender] = max(self._promised.get(sender, tick), tick)
 
-    def update(self, tick: int, doubted: Container[int], is_ready: bool) -> None:
-        """`doubted` robots may not be at their states. Unless this one `is_ready`, it neither promises nor pairs."""
+    def update(self, tick: int, doubted: Container[int], is_located: bool, placed_at: int) -> None:
+        """`doubted` robots may not be at their states. Unless this one `is_located`, it neither promises nor pairs.
+
+        Nor does it just after the tick at which it was placed, so that every pairing from before lapses.
+        """
         places, paired = self._places, set()
+        is_ready = is_located and (not placed_at or tick > placed_at + self._fresh + _CLOCKS)
         self._listed = 0
         for robot in range(places.count):
             if robot in doubted:
@@ -76,7 +91,7 @@ class Pairing:
             elif robot != self._config.index and places.ticks[robot] >= 0:
                 head, tail = complex(places.x[robot], places.y[robot]), complex(places.u[robot], places.v[robot])
                 self.states[robot] = LastState(places.ticks[robot], 0.5 * (head + tail), 0.5 * abs(head - tail))
-                if is_ready and tick - places.ticks[robot] < self._fresh:
+                if is_ready and tick - places.ticks[robot] < self._fresh and not self._liveness.needs_admission(robot):
                     self._listed |= 1 << robot
                 if is_ready and self._is_paired(robot, tick):
                     paired.add(robot)
@@ -89,6 +104,10 @@ class Pairing:
         is_apart = places.gap[robot] - places.rho_running[robot] >= self._margins.apart[robot]
         return is_promised and (is_apart or robot in self.paired)
 
+    def is_known_to(self, robot: int, since: int) -> bool:
+        """Return whether a robot has listed this one with a state from after a tick, and so counts it as running."""
+        return self._promised.get(robot, -1) > since + self._fresh + _CLOCKS
+
     def reach(self, robot: int, tick: float) -> tuple[complex, float]:
         """Return a disc that contains a robot's centre at a tick, as this robot's odometry would place it; m."""
         state, peer = self.states.get(robot), self._config.roster[robot]
@@ -99,4 +118,4 @@ class Pairing:
 
     def notes(self) -> tuple[Raw, ...]:
         bitmap = self._listed.to_bytes((self._listed.bit_length() + 7) // 8, "little")
-        return note(TOPIC, msgspec.msgpack.encode(bitmap)) if bitmap else ()
+        return *(note(TOPIC, msgspec.msgpack.encode(bitmap)) if bitmap else ()), *self.areas.notes()

@@ -54,7 +54,9 @@ class PeerTable:
         self.here = self.places.here
         self.margins = Margins(config)
         teammates = config.teammates
-        self.pairing = None if teammates is None else Pairing(config, teammates, self.places, self.margins)
+        self.pairing = (
+            None if teammates is None else Pairing(config, teammates, self.places, self.margins, self.liveness)
+        )
         self._advertisements = Advertisements()
         self.silent = LostRobots(config, self.places, self.liveness, self._advertisements)
         self.census = PeerCensus(config.index)

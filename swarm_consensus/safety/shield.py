@@ -87,15 +87,17 @@ class Shield:
         self.filter = SafetyFilter(config)
         self.territories = territories or Territories(config, peers, (), lambda _: None)  # then none can be stored
         self.base_case = BaseCase(config, peers, self.filter, self.territories)
-        self.gate = CommandGate(config, self.filter.body, self.filter.teammates)
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
+        momentum = None if self.filter.body is None else self.filter.body.momentum
         self.zones = (
-            ZoneRule(config.zones, config.vehicle, self._peer.speed, config.period, config.gain)
+            ZoneRule(config.zones, config.vehicle, self._peer.speed, config.period, config.gain, momentum)
             if config.zones
             else None
         )
+        self._speed_limits = None if self.zones is None else self.zones.speed_limits
+        self.gate = CommandGate(config, self.filter.body, self.filter.teammates, self._speed_limits)
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
         self._tail: Vector | None = None
@@ -209,6 +211,8 @@ class Shield:
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
         """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
         before, teammates = self.cut_off, self.filter.teammates
+        if self._speed_limits is not None:
+            self._speed_limits.follow_course(None if self.filter.body is None else self.filter.body.heading)
         self.admitted = admitted
         self.cut_off = barred or (self._out_of_contact() if teammates is None else teammates.hold)
         self.territories.update(self._tick, admitted and self.cut_off is None)
@@ -296,7 +300,7 @@ class Shield:
         """Move the setpoint by one period, as near to the request as the guarantees allow."""
         start, drift, tail = self._setpoint, self._drift, self._tail
         must_stand = self.base_case.hold is not None or (self.zones is not None and self.zones.must_stand)
-        body_speed = min(self.filter.body_speed, self.command_limit)
+        body_speed = self.filter.body_speed
         if self.admitted and not must_stand and body_speed > 0.0 and (stop is None or not stop.idle):
             self.gate.open(self._tick, self.filter.creep_speed, body_speed)
         else:

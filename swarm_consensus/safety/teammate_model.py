@@ -34,6 +34,7 @@ class TeammateModel:
     base: int | None = None  # the robot that never moves
     access_points: tuple[tuple[float, float], ...] = ()  # m
     passages: tuple[shapely.Geometry, ...] = ()  # the mapped bands in which rectangles pass and their circles do not
+    promise: float = 0.0  # s for which a promised area lasts at most; 0 if robots promise none
 
 
 def section(radius: float, rise: float) -> float:

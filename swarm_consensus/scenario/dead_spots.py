@@ -16,6 +16,7 @@ from swarm_consensus.scenario.roster import base_of, names_of
 from swarm_consensus.utilities.arrays import Array
 
 HEIGHT = 0.3  # m, of an access point or a place without one; no wall is overlooked from there
+_PROMISE_S = 60.0  # enough to serve a station in a dead spot; a robot that restarts out of contact stands for as long
 
 
 def access_points_of(scenario: Scenario) -> AccessPoints | None:
@@ -61,4 +62,11 @@ def teammates_of(scenario: Scenario, *, with_added: bool = False) -> TeammateMod
         unheard=control.unheard_s,
         base=base_of(scenario),
         access_points=tuple((point[0], point[1]) for point in scenario.radio.access_points_m),
+        promise=_PROMISE_S if _promises_areas(scenario) else 0.0,
     )
+
+
+def _promises_areas(scenario: Scenario) -> bool:
+    """Return whether robots know before a trip that it leads into a dead spot, and may have a teammate to tell."""
+    is_team = scenario.control.starts == "anywhere" or sum([len(list(names_of(e))) for e in movers(scenario)]) > 1
+    return is_team and bool(scenario.radio.access_points_m) and scenario.mission.behaviour == "tasks"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.safety.zones import Zone
+from swarm_consensus.safety.config import Zone
 from swarm_consensus.scenario import Scenario, ZoneSpec
 
 MOST_ZONES = 128

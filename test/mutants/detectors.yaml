@@ -3,6 +3,7 @@ a barrier closes without a majority: test/systems/squads/test_parts.py::test_a_b
 a blocked robot gives its load back: test/systems/tasks/deliveries/test_task_actions.py::test_a_robot_that_is_blocked_with_a_load_keeps_its_task
 a body may go any way into a station: test/worlds/test_true_bodies.py::test_no_command_swings_a_docked_rectangle_deep_into_the_conveyor
 a border constrains nothing: test/safety/test_territory_rules.py::test_a_holder_moves_without_a_radio_up_to_its_border
+a braking vehicle may turn towards a zone: test/systems/zones/test_speed_limits.py::test_a_rover_that_turns_towards_a_zone_at_full_speed_has_slowed_down[braking]
 a broadcast delivers on echoes: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast echoes every value: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast needs only a majority: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
@@ -81,14 +82,19 @@ a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::te
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
 a path cannot end in the region of a lost drone: test/systems/tasks/surveys/test_survey_days.py::test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_the_pad
 a patrol does not plan around one lost robot: test/worlds/test_dead_in_the_way.py::test_a_patrol_in_the_open_plans_around_a_single_failed_robot
-a placed robot moves at once: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expired_and_then_returns
+a placed robot moves at once: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_goes_on_once_all_teammates_have_its_new_position[deaf0-stands0]
+a placed robot waits for no teammate: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_goes_on_once_all_teammates_have_its_new_position[deaf1-stands1]
 a placement ignores borders: test/safety/test_territory_rules.py::test_holder_that_is_placed_too_near_its_border_retreats_or_stands[0.02-True]
 a placement ignores misplaced robots: test/safety/test_base_case.py::test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_running_robot[True-misplaced]
 a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
 a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
-a promise ends before the window: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
+a promise ends before the window: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_goes_on_once_all_teammates_have_its_new_position[deaf0-stands0]
+a promised area ends without a grant: test/safety/test_promised_areas.py::test_a_promise_binds_for_as_long_as_any_robot_relies_on_it[seeds0]
+a promised area has no east side: test/safety/test_promised_areas.py::test_a_robot_stays_in_its_area_and_stands_if_it_is_put_down_outside
+a promised area needs no quorum: test/safety/test_promised_areas.py::test_a_promise_binds_for_as_long_as_any_robot_relies_on_it[seeds0]
+a promised area outlasts a later sign of life: test/safety/test_promised_areas.py::test_a_promise_binds_for_as_long_as_any_robot_relies_on_it[seeds0]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
 a proposer ignores old names: test/ground_station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
 a rectangle believes a pose that has jumped: test/safety/test_rectangle.py::test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open
@@ -113,6 +119,7 @@ a replica is current without a read: test/ground_station/gateway/test_swarm_clie
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
+a restart ends a promised area: test/safety/test_promised_areas.py::test_a_robot_that_has_started_stands_until_a_quorum_has_heard_it_or_any_promise_has_expired
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
@@ -156,9 +163,11 @@ a silent computer may be in a parking area: test/systems/shared_log/test_compute
 a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
-a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
-a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-joystick-ideal]
-a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down
+a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::test_no_commands_and_no_failure_of_the_node_make_a_vehicle_too_fast[seeds0]
+a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-mission-ideal]
+a speed limit expects no turn: test/systems/zones/test_speed_limits.py::test_a_rover_that_turns_towards_a_zone_at_full_speed_has_slowed_down[braking]
+a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_no_commands_and_no_failure_of_the_node_make_a_vehicle_too_fast[seeds0]
+a speed limit forgets the last commands: test/systems/zones/test_speed_limits.py::test_the_gate_brakes_a_vehicle_that_its_own_commands_have_made_too_fast
 a speed limit ignores the corners: test/worlds/test_true_bodies.py::test_no_corner_exceeds_the_limit_of_a_zone[0.0]
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
 a stated load ends with its task: test/systems/tasks/deliveries/test_loads.py::test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart[actions0-answers0-a]

@@ -112,10 +112,23 @@ def test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly(
 
 
 def test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expired_and_then_returns():
-    sim = Simulation(with_base([-4, 0], faults=[{"robot": "r0", "crash_s": 8, "restart_s": 8.5}], **OPERATED))
+    world = with_base([-4, 0], faults=[{"robot": "r0", "crash_s": 8, "restart_s": 8.5}], **OPERATED)
+    world["robots"].append({"name": "r1", "vehicle": "cart", "position_m": [-9, -2]})  # which may rely on them
+    world["mission"]["goals_m"]["r1"] = [-9, -2]
+    sim = Simulation(world)
     until(sim, 18.4)
     assert sim.state.positions[0, 0] == pytest.approx(-4.0, abs=0.3)
     until(sim, lambda state: state.positions[0, 0] < -6.0)
+
+
+@pytest.mark.parametrize(("deaf", "stands"), [((), (2.0, 7.0)), (("r2",), (10.0, 12.0))])
+def test_a_robot_that_restarts_goes_on_once_all_teammates_have_its_new_position(deaf, stands):
+    """It stands at least until the commands of a teammate have ended, which takes 2 s."""
+    faults = [{"robot": "r0", "crash_s": 1, "restart_s": 1.5}, *[{"robot": name, "crash_s": 1} for name in deaf]]
+    sim = Simulation(scanning([[-8, 0], [6, 3], [6, -3]], [[8, 0]], faults=faults))
+    until(sim, 2.5)
+    until(sim, lambda state: state.velocities[0, 0] > 0.1)
+    assert stands[0] < sim.state.time - 1.5 < stands[1]
 
 
 @pytest.mark.release

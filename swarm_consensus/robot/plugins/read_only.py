@@ -163,5 +163,5 @@ def context_for_user(robot: RobotContext) -> RobotContext:
     def situation(context: Any) -> Situation:
         return whole(robot.situation(context._target if isinstance(context, ReadOnly) else context))
 
-    withheld: dict[str, Any] = {"zones": None, "intents": Intents(), "energy": EnergyState()}
+    withheld: dict[str, Any] = {"zones": None, "areas": None, "intents": Intents(), "energy": EnergyState()}
     return replace(robot, disk=SystemDisk(robot.disk), situation=situation, **withheld, **views)

@@ -20,6 +20,7 @@ from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.promised_areas import PromisedAreas
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.zones import ZoneRule
 
@@ -46,6 +47,7 @@ class RobotContext:
     zones: ZoneRule | None = None  # None without zones, and for a user's system
     intents: Intents = field(default_factory=Intents)  # who drives the robot; empty for a user's system
     energy: EnergyState = field(default_factory=EnergyState)  # likewise
+    areas: PromisedAreas | None = None  # None unless scanners keep the robots apart, and for a user's system
 
     def __post_init__(self) -> None:
         if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty

@@ -27,6 +27,7 @@ from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.safety.pairing import TOPIC as PAIRING
+from swarm_consensus.safety.promised_areas import TOPIC as AREA
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.people import PeopleLimit
 from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
@@ -39,6 +40,7 @@ _FORMAT: Final[bytes] = FRAME + bytes([COMPACT])
 _BOUNDS: Final[str] = BOUNDS
 _DIGEST: Final[str] = DIGEST
 _ENTRIES: Final[str] = ENTRIES
+_AREA: Final[str] = AREA
 _PAIRING: Final[str] = PAIRING
 _VIEW: Final[str] = VIEW
 _UNHEARD: Final = (Reason.WAITING_FOR_ROBOT, Reason.NOT_ACKNOWLEDGED, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM)
@@ -168,6 +170,8 @@ class Transceiver:
                 bounds = (*bounds, payload)
             elif received.topic == _PAIRING and neighbours.pairing is not None:
                 neighbours.pairing.hear(sender, frame.tick, payload)
+            elif received.topic == _AREA and neighbours.pairing is not None:
+                neighbours.pairing.areas.hear(frame.tick, payload)
             elif received.topic == _VIEW and self._views is not None:
                 self._views.hear(sender, payload)
             elif received.topic not in RESERVED:

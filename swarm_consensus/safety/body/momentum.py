@@ -35,6 +35,11 @@ class Momentum:
         """The forward speed, m/s, and the yaw rate, rad/s."""
         return self._measured
 
+    @property
+    def age(self) -> float:
+        """The age of that measurement, s."""
+        return self._age
+
     def note(self, speed: float, yaw_rate: float) -> None:
         self._commands[-1] = (speed, yaw_rate)
 

@@ -97,6 +97,11 @@ class BodyRule:
         return self.creeps or len(self._intruders) > 0
 
     @property
+    def heading(self) -> float | None:
+        """The rover's heading in this tick, rad; None if it is unknown."""
+        return None if self._pose is None else self._pose[1]
+
+    @property
     def off_floor(self) -> float:
         """The distance from the rover's centre to where its teammates assume that it moves, m."""
         if self._team_floor is None or self._pose is None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections import deque
 
+from swarm_consensus.safety.speed_bound import SpeedBound
 from swarm_consensus.safety.vehicle import VehicleModel
 
 
@@ -13,27 +14,20 @@ class PathLength:
 
     def __init__(self, vehicle: VehicleModel, period: float, memory: float) -> None:
         self._vehicle = vehicle.with_inertia()
-        self._period = period
         self._hold = period + vehicle.silence  # s, for which a command lasts if the node fails
         self._steps: deque[tuple[float, float, float]] = deque(maxlen=math.ceil(memory / period) + 1)  # s, s, m/s
         self._now: float | None = None  # s
-        self._speed = 0.0  # m/s, that the vehicle does not exceed now
-        # m/s, the commands that may still be taking effect; the last is this tick's
-        self._commands = deque([0.0], maxlen=math.ceil(0.5 * self._vehicle.lag / period) + 1)
+        self._bound = SpeedBound(self._vehicle, period, 0.5 * self._vehicle.lag)
 
     def observe(self, now: float, measured: float) -> None:
         """Begin a tick at a time, s, with the measured speed, m/s; 0 if there is none."""
-        vehicle, command = self._vehicle, max(self._commands)
+        fastest = self._bound.advance(measured)
         if self._now is not None:
-            self._steps.append((self._now, now, max(self._speed, command, measured)))
-        excess = max(self._speed - command, 0.0)
-        slowed = self._period * excess / (self._period + vehicle.lag + excess / vehicle.braking)
-        self._speed = max(command + excess - slowed, measured)
+            self._steps.append((self._now, now, fastest))
         self._now = now
-        self._commands.append(0.0)
 
     def note(self, speed: float) -> None:
-        self._commands[-1] = max(self._commands[-1], abs(speed))
+        self._bound.note(speed)
 
     def since(self, time: float) -> float:
         """Return the length from a time, s, until now, m."""
@@ -41,7 +35,7 @@ class PathLength:
 
     def fastest_command(self, length: float) -> float:
         """Return the greatest command, m/s, after which the vehicle comes to rest within a length, m."""
-        braking = self._vehicle.stopping(self._speed)
+        braking = self._vehicle.stopping(self._bound.speed)
         return max(min(self.steady_speed(length, 0.0), (length - braking) / self._hold), 0.0)
 
     def steady_speed(self, length: float, driven: float) -> float:

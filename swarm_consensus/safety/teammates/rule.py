@@ -29,6 +29,7 @@ from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.sensing.view import ScanView
 from swarm_consensus.safety.teammate_model import TeammateModel, oldest_sweep, scan_period
+from swarm_consensus.safety.teammates.arrival import Arrival
 from swarm_consensus.safety.teammates.contact import ContactWatch
 from swarm_consensus.safety.teammates.floor import TeammateFloor
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace, HidingPlaces, may_be_cleared, simplified
@@ -73,7 +74,7 @@ class TeammateRule:
         self._scanned: tuple[object, HidingPlace] = None, HidingPlace(math.inf)  # a cache, with its inputs
         self._limit = 0.0
         self._pace = 0.0
-        self._placed_at = 0  # tick
+        self._arrival = Arrival(config, model)
         self._is_waiting = False
         self.path = PathLength(vehicle, config.period, model.window + oldest_sweep(vehicle))
         self.contact = ContactWatch(config, model)
@@ -112,8 +113,9 @@ class TeammateRule:
         self.path.observe(tick * config.period, speed)
         self._note_scans(tick * config.period)
         self.contact.update(peers.liveness)
-        self._placed_at = max(self._placed_at, peers.placed_at, tick if config.anywhere and not is_admitted else 0)
-        self._is_waiting = self._placed_at > 0 and tick <= self._placed_at + pairing.trusted + 1
+        is_new_here = self._arrival.update(peers, is_admitted)
+        pairing.areas.update(peers.here, may_promise=not is_new_here and peers.is_at_state(config.index))
+        self._is_waiting = is_new_here or pairing.areas.is_broken(peers.here)
 
     def update(self, peers: PeerTable, is_located: bool, creeps: bool, off_floor: float) -> None:
         """Set the limits.
@@ -126,7 +128,7 @@ class TeammateRule:
         now = tick * config.period
         doubted = {robot for robot in range(len(config.roster)) if not peers.is_at_state(robot)}
         is_located = is_located and config.index not in doubted
-        pairing.update(tick, doubted, is_located and not self._is_waiting)
+        pairing.update(tick, doubted, is_located, self._arrival.placed_at)
         self._limit = 0.0
         self._pace = 0.0
         self.nearest = None
@@ -213,9 +215,13 @@ class TeammateRule:
         """Return how far this robot's body is now from all places that a robot can have reached, m."""
         own, here = self._config.roster[self._config.index], peers.here
         centre, radius = pairing.reach(robot, int(peers.liveness.tick))
-        head, tail = complex(here.x, here.y), complex(here.u, here.v)
-        distance = abs(0.5 * (head + tail) - centre) - 0.5 * abs(head - tail) - own.reach - radius
-        return max(distance - own.radius - self._config.roster[robot].radius, 0.0)
+        head, tail, other = complex(here.x, here.y), complex(here.u, here.v), self._config.roster[robot]
+        middle = 0.5 * (head + tail)
+        distance = abs(middle - centre) - radius
+        area = pairing.areas.area_of(robot) if peers.is_at_state(robot) else None
+        if area is not None:
+            distance = max(distance, area.distance(middle.real, middle.imag) - other.reach - peers.margins.wide[robot])
+        return max(distance - 0.5 * abs(head - tail) - own.reach - own.radius - other.radius, 0.0)
 
     def _fresh_views(self, now: float) -> list[ScanView]:
         views, vehicle = self._perception.views, self._config.vehicle

@@ -13,7 +13,7 @@ from typing import Final, Literal
 import msgspec
 
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.safety.zones import Zone
+from swarm_consensus.safety.config import Zone
 
 ACTION, RESULT = "door/action", "door/action_result"  # ROS topics
 TOPIC: Final = "door"  # of a request in a frame, for a simulated door

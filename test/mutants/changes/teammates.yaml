@@ -78,9 +78,9 @@ a promise ends before the window:
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a placed robot moves at once:
-  file: safety/teammates/rule.py
-  old: 'self._placed_at > 0 and'
-  new: 'False and'
+  file: safety/teammates/arrival.py
+  old: 'return tick <= self._stands_until'
+  new: 'return False'
   origin: docs/specification/dead-spots.md
   guarantee: S19
 an invisible teammate goes unnoticed:
@@ -97,8 +97,8 @@ a robot moves unheard for ever:
   guarantee: S19
 the shield's gate has no teammates:
   file: safety/shield.py
-  old: 'self.filter.body, self.filter.teammates)'
-  new: 'self.filter.body)'
+  old: 'self.filter.body, self.filter.teammates, '
+  new: 'self.filter.body, None, '
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot without a quorum ignores one that had shut down:
@@ -111,5 +111,41 @@ a sweep has no seam:
   file: safety/teammates/hiding_places.py
   old: '.difference(seam))'
   new: ')'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a placed robot waits for no teammate:
+  file: safety/teammates/arrival.py
+  old: 'pairing.is_known_to(robot, self.placed_at)'
+  new: 'True'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a promised area needs no quorum:
+  file: safety/promised_areas.py
+  old: 'liveness.lease.is_located(robot, liveness.tick)'
+  new: 'True'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a promised area ends without a grant:
+  file: safety/promised_areas.py
+  old: 'self._liveness.lease.is_granted(own.announced + config.max_age + 1)'
+  new: 'True'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a promised area outlasts a later sign of life:
+  file: safety/promised_areas.py
+  old: ' or liveness.lease.last[robot] > promise.announced + self._config.max_age'
+  new: ''
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a restart ends a promised area:
+  file: safety/promised_areas.py
+  old: 'not self._has_begun and self._lasts'
+  new: 'False'
+  origin: docs/specification/dead-spots.md
+  guarantee: S19
+a promised area has no east side:
+  file: safety/promised_areas.py
+  old: 'gain * max(area.east - here.x, 0.0)'
+  new: '9.0'
   origin: docs/specification/dead-spots.md
   guarantee: S19

@@ -1,20 +1,20 @@
 # Faults that each remove one rule on which the guarantees for zones rest.
 the gate ignores speed limits:
-  file: safety/shield.py
-  old: min(self.filter.body_speed, self.command_limit)
-  new: self.filter.body_speed
+  file: safety/gate.py
+  old: share = allowed / fastest
+  new: pass
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit allows for no braking:
-  file: safety/zones.py
-  old: needed.append(braking + decay)
-  new: needed.append(0.0)
+  file: safety/speed_limits.py
+  old: vehicle.lag * speed + vehicle.stopping(speed) - vehicle.stopping(limit)
+  new: '0.0'
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit forgets the command timeout:
-  file: safety/zones.py
-  old: self._distances.append(distance + fastest * (hold + lag))
-  new: self._distances.append(distance)
+  file: safety/speed_limits.py
+  old: period + vehicle.silence
+  new: period
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit applies to the centre:
@@ -98,3 +98,21 @@ a robot gives up a door in a dead spot:
   old: self.kept[zone] = context.tick
   new: pass
   origin: docs/specification/zones.md
+a speed limit expects no turn:
+  file: safety/speed_limits.py
+  old: 'min(bearing - travel.left, math.tau - bearing - travel.right)'
+  new: 'min(bearing, math.tau - bearing)'
+  origin: docs/specification/zones.md
+  guarantee: S17
+a speed limit forgets the last commands:
+  file: safety/gate.py
+  old: 'if self._zones is not None and share:'
+  new: 'if False:'
+  origin: docs/specification/zones.md
+  guarantee: S17
+a braking vehicle may turn towards a zone:
+  file: safety/gate.py
+  old: 'if allowed == 0.0:'
+  new: 'if False:'
+  origin: docs/specification/zones.md
+  guarantee: S17

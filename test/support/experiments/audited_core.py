@@ -46,6 +46,9 @@ BEYOND_S2 = (
     "body/",
     "teammate",
     "pairing",
+    "promised_areas",
+    "speed_bound",
+    "speed_limits",
     "zones",
 )
 

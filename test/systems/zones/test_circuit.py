@@ -11,7 +11,7 @@ from swarm_consensus.motion.planning.circuit import Circuit
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.motion.planning.zone_routes import ZoneGraph
-from swarm_consensus.safety.zones import Zone
+from swarm_consensus.safety.config import Zone
 from swarm_consensus.scenario.checks import paths
 from swarm_consensus.scenario.reading.find import load
 

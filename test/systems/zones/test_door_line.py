@@ -9,7 +9,7 @@ from two_halls import box, halls, judged, opening, until
 from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout
-from swarm_consensus.safety.zones import Zone
+from swarm_consensus.safety.config import Zone
 from swarm_consensus.systems.zones.door_line import DoorLine
 
 LAYOUT = ZoneLayout((Zone("door", tuple(map(tuple, box(-0.1, -0.7, 0.1, 0.7))), capacity=1, door=True),), 1.0, 0.5)
@@ -79,3 +79,20 @@ def test_a_rover_with_inertia_does_not_weave():
     errors = []
     until(sim, lambda state: errors.append(state.status[0].heading - math.atan2(8, 14)) or state.positions[0, 0] > 4.0)
     assert np.ptp(errors) < 0.15
+
+
+def test_a_robot_may_follow_only_those_that_are_in_front_and_go_its_way():
+    line, here = DoorLine(LAYOUT, 0, np.array((-0.6, 0.3))), np.array((-4.0, 0.0))
+    line.observe({1: WEST, 2: (-6.0, 0.0), 3: EAST})
+    assert [line.may_follow(ahead, here) for ahead in ([1], [1, 2], [1, 3])] == [True, False, False]
+
+
+@pytest.mark.slow
+def test_a_robot_follows_another_into_a_single_lane_without_turning_back():
+    aisle = [{"polygon_m": box(-5, side * 0.9, -0.1, side * 5)} for side in (-1, 1)]
+    world = halls([[-4.0, 0], [-5.8, 0]], [[6, 2], [4, -2]], (0.0,), zones=[opening("door", 0.0, door=True)])
+    sim, track = Simulation(world | {"obstacles": world["obstacles"] + aisle}), []
+    while sim.state.positions[1, 0] < 0.5:
+        track.append(sim.step().positions[1, 0])
+    assert (np.maximum.accumulate(track) - track).max() < 0.05
+    judged(sim)

@@ -1,33 +1,102 @@
 """No body is faster than a zone allows, whoever drives, and plans count the time."""
 
 import math
+from itertools import product
+from random import Random
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 from two_halls import arrive, box, halls, judged, report, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.safety.body.momentum import Momentum
+from swarm_consensus.safety.config import Zone
+from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import SpeedEnvelope, Zone, ZoneRule
+from swarm_consensus.safety.speed_limits import NearLimit, SpeedLimits
+from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
+from swarm_consensus.safety.zones import ZoneRule
+from swarm_consensus.simulation.physics.inertia import RoverResponse
 
+PERIOD, STEP = 0.1, 0.01  # s
 SLOW = {"name": "slow", "polygon_m": box(0, -5, 2, 5), "speed_m_s": 0.25}
 HEAVY = {"kind": "rover", "like": "jackal", "speed_m_s": 2.0, "lag_s": 0.4, "braking_m_s2": 0.8, "tracking_m": 0.4}
 
 
-@given(st.floats(0.05, 2.0), st.floats(0.3, 6.0), st.floats(0.0, 1.0), st.floats(0.3, 10.0), st.integers(5, 60))
-def test_a_vehicle_that_always_takes_the_fastest_command_has_slowed_down(limit, top, lag, braking, held) -> None:
-    step = 0.01  # s
-    envelope = SpeedEnvelope(VehicleModel("rover", 0.3, top, 0.1, 0.0, 1.0, 0.1, lag, braking), limit, top, held * step)
-    distance, speed, count = envelope.reach + 1.0, top, 0
-    while distance > 0.0:
-        if count % held == 0:
-            command = min(top, envelope.command(distance))
-        speed -= min((speed - command) * -math.expm1(-step / max(lag, 1e-9)), braking * step)
-        distance, count = distance - speed * step, count + 1
-    assert speed <= limit
+def entering(vehicle, limit, start, heading, steer, knows_heading, fails_at=math.inf):
+    """Drive a true vehicle at the fastest command that the gate passes, near a zone that is all of x > 0.
+
+    `steer` returns the share of the top speed and the yaw rate, rad/s, for a tick. Return each x and speed.
+    """
+    momentum = Momentum(vehicle, PERIOD) if knows_heading else None
+    rule, response = SpeedLimits(vehicle, vehicle.speed, PERIOD, momentum), RoverResponse(vehicle, STEP)
+    config = SimpleNamespace(vehicle=vehicle, index=0, roster=[vehicle])
+    gate, x, command, track = CommandGate(config, zones=rule), start, (0.0, 0.0), []
+    for tick in range(120):
+        if tick < fails_at:
+            rule.observe([NearLimit(limit, -x, 0.0)] * (-x < rule.reach))
+            if momentum is not None:
+                momentum.observe(*response.velocity, 0.0)
+            rule.follow_course(heading)
+            gate.open(tick)
+            forward, yaw_rate = steer(tick)
+            forward *= RESERVE * vehicle.speed
+            share = gate.let_through((forward, 0.0, 0.0), yaw_rate, tick)
+            command = share * forward, share * yaw_rate
+            if momentum is not None:
+                momentum.note(*command)
+        elif (tick - fails_at) * PERIOD >= vehicle.silence - 1e-9:
+            command = 0.0, 0.0
+        for _ in range(round(PERIOD / STEP)):
+            way, turn = response.advance(*command)
+            x, heading = x + way * math.cos(heading + 0.5 * turn), heading + turn
+            track.append((x, abs(response.velocity[0])))
+    return np.array(track).T
+
+
+def rover(speed=1.2, lag=0.2, braking=1.0, silence=0.5):
+    return VehicleModel("rover", 0.3, speed, 0.1, 0.0, 1.5, 0.1, lag, braking, silence)
+
+
+@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 3000), marks=pytest.mark.release)])
+def test_no_commands_and_no_failure_of_the_node_make_a_vehicle_too_fast(seeds) -> None:
+    fastest = []
+    for rng in map(Random, seeds):
+        vehicle = rover(rng.uniform(0.5, 3), rng.choice([0.02, 0.2, 0.8]), rng.uniform(0.3, 5), rng.choice([0, 0.5, 1]))
+        limit, turns = rng.uniform(0.05, 0.8) * vehicle.speed, rng.choice([0.0, 1.5])
+        plan = [(rng.choice([1, 1, 1, 0, -1]), turns * rng.choice([-1, 0, 1])) for _ in range(8)]
+        pose, fails_at = (-rng.uniform(0, 5), rng.gauss(0, 1)), rng.randrange(5, 150)
+        x, speed = entering(
+            vehicle, limit, *pose, lambda tick, plan=plan: plan[tick // 15], rng.random() < 0.7, fails_at
+        )
+        fastest.append(speed[x >= 0.0].max(initial=0.0) / limit)
+    assert 0.9 < max(fastest) <= 1.0
+
+
+@pytest.mark.parametrize("forward", [0, 1], ids=["braking", "driving on"])
+def test_a_rover_that_turns_towards_a_zone_at_full_speed_has_slowed_down(forward) -> None:
+    def steer(tick):
+        return (1, 0.0) if tick < 40 else (forward, -1.5)
+
+    for start, fails_at in product(np.linspace(-1.2, -0.1, 12).tolist(), (41, 46)):
+        x, speed = entering(rover(), 0.4, start, 0.5 * math.pi, steer, True, fails_at)
+        assert speed[x >= 0.0].max(initial=0.0) <= 0.4
+
+
+def test_the_gate_brakes_a_vehicle_that_its_own_commands_have_made_too_fast() -> None:
+    sim = Simulation(halls([[-6, 0]], [[6, 0]], zones=[SLOW], vehicles={"cart": HEAVY}))
+    until(sim, lambda state: state.velocities[0, 0] > 0.6)
+    limits = sim._loop.agents[0].parts.shield.zones.speed_limits
+    limits.observe([NearLimit(0.25, 0.0, 0.0)])
+    assert limits.allowed(1.0, 0.0) == 0.0
+
+
+@pytest.mark.parametrize(("start", "heading"), [(0.3, math.pi), (-0.6, 0.5 * math.pi)], ids=["leaves", "passes"])
+def test_a_rover_that_heads_elsewhere_is_not_slowed_by_a_zone(start, heading) -> None:
+    tracks = [entering(rover(), 0.4, start, heading, lambda _: (1, 0.0), knows) for knows in (True, False)]
+    directed, undirected = [speed[x > -1.0].max() for x, speed in tracks]
+    assert (directed > 1.2, undirected < 0.8) == (True, True)
 
 
 @pytest.mark.parametrize(
@@ -61,9 +130,9 @@ def test_a_reported_position_error_widens_every_zone() -> None:
     vehicle, corners = VehicleModel("rover", 0.3, 1.0, 0.1, 0.0, 1.0, 0.1), tuple(map(tuple, box(0, -5, 2, 5)))
     rule, own = ZoneRule((Zone("slow", corners, speed=0.25),), vehicle, 1.0, 0.1, 3.0), RobotPlace(-2.0, 0.0, 0.0)
     rule.observe(own, None, 0.0)
-    assert (rule.command_limit, rule.touched) == (math.inf, set())
+    assert (rule.speed_limits.allowed(1.0, 0.0), rule.touched) == (math.inf, set())
     rule.observe(own, None, 1.7)  # the body may reach 0.1 m into the zone
-    assert (rule.command_limit <= 0.25, rule.touched) == (True, {0})
+    assert (rule.speed_limits.allowed(1.0, 0.0) <= 0.25, rule.touched) == (True, {0})
 
 
 def test_a_drone_keeps_a_limit() -> None:
@@ -74,7 +143,7 @@ def test_a_drone_keeps_a_limit() -> None:
 
 
 def test_the_verdict_and_the_robot_report_a_vehicle_that_is_too_fast(monkeypatch) -> None:
-    monkeypatch.setattr(ZoneRule, "_limit_at", lambda *_: math.inf)
+    monkeypatch.setattr(ZoneRule, "_limits_about", lambda *_: [])
     sim = Simulation(halls([[-2, 0]], [[3, 0]], zones=[SLOW]))
     arrive(sim)
     assert [each.name for each in sim.verdict().expectations if not each.held] == ["over_zone_speed"]

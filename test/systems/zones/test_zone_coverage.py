@@ -11,7 +11,7 @@ from support.zoned_world import zone
 from two_halls import box, halls, judged, report, until
 
 from swarm_consensus import Simulation
-from swarm_consensus.safety.zones import Zone
+from swarm_consensus.safety.config import Zone
 from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.zones.approach import ZoneApproach

@@ -10,11 +10,13 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
+from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import SiteConfig, start_regions
+from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, radios_at
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.roster import is_external, is_worker, names_of, robot_names
@@ -59,6 +61,24 @@ class TaskSite:
             names = [name for name in names_of(entry) if is_worker(scenario.mission, name)]
             found |= {name: mobility for name in names if not is_external(scenario, name)}
         return found
+
+    @cached_property
+    def radios(self) -> AccessPoints | None:
+        """The access points, or else the base; None unless robots work in dead spots that the world file shows."""
+        scenario = self.scenario
+        if scenario.control.separation != "scanner":
+            return None
+        base = [each.position_m for each in scenario.robots if each.name == scenario.mission.base and each.position_m]
+        return access_points_of(scenario) or (radios_at(scenario, base) if base else None)
+
+    @cached_property
+    def unheard_places(self) -> frozenset[str]:
+        """The names of the places that lie in such dead spots."""
+        places = self.scenario.places
+        if self.radios is None or not places:
+            return frozenset()
+        is_covered = are_covered(self.radios, [each.at_m for each in places])
+        return frozenset([each.name for each, covered in zip(places, is_covered, strict=True) if not covered])
 
     def moved(self, stop: TaskStop) -> TaskStop:
         """Return a stop at the coordinates that its place has now."""

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, radios_at
+from swarm_consensus.scenario.dead_spots import are_covered
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
 from swarm_consensus.systems.tasks.interface.execution import Execution
@@ -20,7 +18,7 @@ class Booking:
         self._own = own
         self._board = board
         self._site = site
-        self._radios = None if own.robot.config.teammates is None else _radios_of(site.scenario)
+        self._radios = site.radios
         self._stops: tuple[TaskStop, ...] = ()
         self._ends_unheard = False  # with those stops
 
@@ -41,9 +39,3 @@ class Booking:
         heard = [names[robot] for robot in context.neighbours.census.running]
         idle = sum([name in self._site.workers and name not in board.held for name in heard])
         return len(board.open) - len(board.held) - len(board.booked) + (self._own.name in board.booked) > idle
-
-
-def _radios_of(scenario: Scenario) -> AccessPoints | None:
-    """Return the access points, or else the base; None if the world file does not tell where there is contact."""
-    base = [each.position_m for each in scenario.robots if each.name == scenario.mission.base and each.position_m]
-    return access_points_of(scenario) or (radios_at(scenario, base) if base else None)

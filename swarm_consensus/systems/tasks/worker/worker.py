@@ -25,12 +25,13 @@ from swarm_consensus.systems.tasks.worker.absence import Absence
 from swarm_consensus.systems.tasks.worker.allocation import Bidder
 from swarm_consensus.systems.tasks.worker.alone import WorkAlone
 from swarm_consensus.systems.tasks.worker.booking import Booking
+from swarm_consensus.systems.tasks.worker.dead_spot_area import DeadSpotArea
 from swarm_consensus.systems.tasks.worker.reports import Reporter
 from swarm_consensus.systems.tasks.worker.reservation import Reservation
 from swarm_consensus.systems.tasks.worker.resting import Resting, follows_tasks
 from swarm_consensus.systems.tasks.worker.rounds import Rounds
 from swarm_consensus.systems.tasks.worker.states import AT_WORK, WorkerEvent, WorkerState, next_state
-from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.utilities.arrays import Array, Vector
 
 PAUSED_AFTER_S = 10.0  # for which a robot may be stopped, or driven by a user's program, before it gives its task back
 TOPPED_UP = 0.6  # state of charge up to which a robot that has gone to a dock stays there
@@ -65,6 +66,8 @@ class TaskWorker:
         self.absence = self._absence_of_world()
         self._reporter = Reporter(self._own, board, client, self.bidder, self.absence, self._spare_energy)
         self._booking = Booking(self._own, board, validator.site)
+        radios = validator.site.radios
+        self._area = None if robot.areas is None or radios is None else DeadSpotArea(robot, robot.areas, radios)
         self._finished: Execution | None = None  # the robot has gone on to its booked task, and the log lacks that
         self.state = WorkerState.IDLE
         self.execution: Execution | None = None
@@ -94,6 +97,18 @@ class TaskWorker:
         self._report(context, part, is_together)
         self._resting.update(context, self.execution is not None, self.activity == "idle")
         self._robot.energy.is_idle = self._resting.is_idle
+        if self._area is not None and context.tick % self._rate == self._rate // 2:
+            self._area.update(context, self._stops_ahead())
+
+    def _stops_ahead(self) -> list[Array]:
+        """Return the places of the stops that remain, and then those of a booked task; m."""
+        execution, booked = self.steering, self._board.booked.get(self._own.name)
+        if execution is None:
+            return []
+        stops = execution.task.stops[execution.progress :]
+        if booked is not None and booked[0].number != execution.number:
+            stops += self._validator.site.located(booked[0].task).stops[booked[1].start :]
+        return [stop.place() for stop in stops]
 
     # The first step: what the log says
 

@@ -9,8 +9,8 @@ from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.robot.guidance.waiting_place import waiting_place
+from swarm_consensus.safety.config import Zone
 from swarm_consensus.safety.corridor import ApproachCorridor
-from swarm_consensus.safety.zones import Zone
 
 CORRIDOR = ApproachCorridor(6.0, 0.0, 0.0, 1.0)
 FENCE = np.array(box(-8, -5, 8, 5), float)
@@ -21,7 +21,7 @@ AISLE = ZoneTraffic(ZoneLayout((Zone("aisle", tuple(map(tuple, box(1, -5, 3, 5))
 def waits_at(way_out=((5, 0), (-6, 0)), rank=0, walls=(), zones=None):
     """For a separation of 2 m, a robot passes another at full speed from 2.8 m."""
     guide = planner_for(list(walls), FENCE, 0.4)
-    return waiting_place(CORRIDOR, np.array((-3.0, 0.0)), np.array(way_out, float), rank, 2.0, guide, zones)
+    return waiting_place(CORRIDOR, np.array((-3.0, 0.0)), shapely.LineString(way_out), rank, False, 2.0, guide, zones)
 
 
 @pytest.mark.parametrize("end", [(-6, 0), (-3, 4), (-3, -4)])
