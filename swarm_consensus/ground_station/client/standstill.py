@@ -10,6 +10,7 @@ from swarm_consensus.ground_station.client.concerns import Concern, StopClass, s
 from swarm_consensus.ground_station.client.zones import ZoneState
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.systems.charging.public import Docked
 from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.zones.public import ZoneStatus
 
@@ -29,7 +30,7 @@ class _Headway:
 
     status: Status  # the latest
     seen: float
-    anchor: tuple[float, ...]  # m, where it was at its last progress
+    anchors: tuple[tuple[float, ...], ...]  # m, where it was at its last two steps; going back is no progress
     lowest: float = math.inf  # state of charge since that last rose
     stood: float = 0.0  # with work, since its last progress
     advanced: float = -math.inf  # when that was
@@ -50,9 +51,8 @@ class _Headway:
         work = self.work
         if work.task is not None and work.activity in ("staying", "acting"):
             return SLOW_S + sum(stop.stay_ms for stop in work.task.stops[work.progress : work.progress + 1]) / 1000.0
-        return (
-            SLOW_S if work.activity == "charging" or self.status.reason in (Reason.ACTING, Reason.PARTING) else WAIT_S
-        )
+        is_docked = self.status.report_of(Docked) is not None
+        return SLOW_S if is_docked or self.status.reason in (Reason.ACTING, Reason.PARTING) else WAIT_S
 
     def update(self, name: str, status: Status, has_to_wait: bool, now: float) -> None:
         before, elapsed = self.work, min(now - self.seen, _GAP_S)
@@ -68,8 +68,10 @@ class _Headway:
             (each.number, each.robot, each.ending) == (before.number, name, "done") for each in work.outcomes
         )
         is_charged = self.charged == now and work.activity == "charging"  # an idle battery's voltage recovers, too
-        if has_served or is_charged or math.dist(place, self.anchor) >= _STEP:
-            self.anchor = place
+        zones = status.report_of(ZoneStatus)
+        is_free = zones is None or not zones.awaited  # a change of its waiting place is no progress
+        if has_served or is_charged or (is_free and all(math.dist(place, each) >= _STEP for each in self.anchors)):
+            self.anchors = (place,) if has_served or is_charged else (self.anchors[-1], place)
             self.stood = 0.0
             self.advanced = now
         if has_to_wait or self.wants_charge or (work.task is not None and work.activity != "charging"):
@@ -102,7 +104,7 @@ class StandstillWatch:
         heard = {}
         for name, status in statuses.items():
             if status is not None:
-                own = heard[name] = self._robots.setdefault(name, _Headway(status, now, tuple(status.reference)))
+                own = heard[name] = self._robots.setdefault(name, _Headway(status, now, (tuple(status.reference),)))
                 has_to_wait = stop_class(status, statuses) is StopClass.WAIT or status.reason is Reason.BLOCKED
                 own.update(name, status, has_to_wait, now)
         holders = {zone.name: zone.holders for zone in zones}
@@ -121,7 +123,10 @@ class StandstillWatch:
         self, name: str, heard: Mapping[str, _Headway], ahead: Mapping[str, Sequence[str]], now: float
     ) -> bool:
         """Return whether any robot for which this one waits, directly or through others, gets on."""
-        if heard[name].wants_charge and any(self.is_charging(other, now) for other in heard if other != name):
+        rivals = [other for other in heard if other != name] if heard[name].wants_charge else []
+        if any(
+            self.is_charging(each, now) or (heard[each].wants_charge and _gets_on(heard[each], now)) for each in rivals
+        ):
             return True
         queue = [name]
         for waiting in queue:

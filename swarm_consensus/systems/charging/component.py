@@ -31,7 +31,7 @@ from swarm_consensus.systems.charging.dock_distances import way_among_zones
 from swarm_consensus.systems.charging.dock_excursion import DockExcursion
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
 from swarm_consensus.systems.charging.permits import DockPermits, check_stored
-from swarm_consensus.systems.charging.status import lease_reports
+from swarm_consensus.systems.charging.status import Docked, lease_reports
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.utilities.arrays import Array
 
@@ -169,7 +169,9 @@ class ChargingComponent(SystemComponent):
         return shown if self.claims is None else (*shown, *self.claims.due())
 
     def status(self) -> Mapping[str, Any]:
-        return {"errand": self.errand.what, "reports": lease_reports(self.charging.told(), self.charging.rights.out())}
+        reports, token = lease_reports(self.charging.told(), self.charging.rights.out()), self.errand.token
+        docked = () if token is None else (Docked(self.charging.docks[token.dock].name),)
+        return {"errand": self.errand.what, "reports": (*reports, *docked)}
 
     def refused(self) -> Mapping[str, int]:
         return self._devices.refused

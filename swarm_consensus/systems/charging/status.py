@@ -1,4 +1,4 @@
-"""The leases on docks in a robot's status."""
+"""Docks, and the leases on them, in a robot's status."""
 
 from __future__ import annotations
 
@@ -34,6 +34,16 @@ class GrantedLeases(StatusReport):
         return {"permits_out": " ".join(map(str, self.tokens))}
 
 
+@dataclass(frozen=True, slots=True)
+class Docked(StatusReport):
+    """The robot is on a dock, and asks it for power."""
+
+    dock: str
+
+    def entries(self) -> dict[str, str]:
+        return {"docked_at": self.dock}
+
+
 def lease_reports(held: tuple[Permit, ...], granted: tuple[int, ...]) -> tuple[StatusReport, ...]:
     """Return the reports of a robot's own leases, and of the fencing tokens of all leases."""
     return (*held, GrantedLeases(granted)) if granted else held
@@ -46,4 +56,5 @@ def read(entries: Mapping[str, str]) -> tuple[StatusReport, ...]:
         for key, text in entries.items()
         if key.startswith("permit ")
     )
-    return lease_reports(held, tuple(map(int, entries.get("permits_out", "").split())))
+    docked = (Docked(entries["docked_at"]),) if "docked_at" in entries else ()
+    return *lease_reports(held, tuple(map(int, entries.get("permits_out", "").split()))), *docked

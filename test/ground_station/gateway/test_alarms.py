@@ -19,6 +19,7 @@ from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage
+from swarm_consensus.systems.charging.status import Docked
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop
@@ -73,7 +74,8 @@ def test_a_robot_that_stands_with_a_task_is_an_alarm_whatever_its_reason(reason)
         (status(mode="empty", reason=Reason.LOW_BATTERY), {"fault a": 0}),
         (waits_for("a wall", Reason.BLOCKED), {"stopped a": BLOCKED_S, "standstill a": WAIT_S}),
         (status("staying"), {"standstill a": 400 + SLOW_S}),
-        (status("charging", charge=0.5), {"standstill a": SLOW_S}),
+        (status("charging", charge=0.5), {"standstill a": WAIT_S}),
+        (status(charge=0.5, reports=(TaskStatus("charging"), Docked("dock"))), {"standstill a": SLOW_S}),
         (status("charging", charge=1.0), {}),
         (status(zones={"shut": ("gate",)}), {"door_shut a": RAISE_S}),
         (status(work={"open": 2}), {"tasks_not_taken a": WAIT_S}),
@@ -129,6 +131,16 @@ def test_shuffling_and_changing_reasons_hide_no_standstill():
         ]
 
     assert list(first_alarms(fleet, 100)) == ["standstill a"]
+
+
+def test_driving_back_and_forth_is_a_standstill():
+    assert list(first_alarms(lambda now: [status("travelling", 1.3 * (now // 10 % 2))], 100)) == ["standstill a"]
+
+
+def test_moving_about_in_front_of_a_zone_is_a_standstill():
+    assert first_alarms(lambda now: [status("travelling", now / 20, {"awaited": "gate"})], 70) == {
+        "standstill a": WAIT_S
+    }
 
 
 def test_waiting_for_a_dock_is_no_alarm_while_another_robot_charges():

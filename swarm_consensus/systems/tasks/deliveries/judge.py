@@ -55,6 +55,18 @@ class DeliveryJudge(KindJudge):
             truth.stayed = 0.0
         return duplicates
 
+    def watch_idle(self, robot: int, record: TickRecord) -> None:
+        """After a restart, a robot may learn the result of its action before it has the log again."""
+        for effect in record.observed(ActionEffect):
+            request, truth = effect.request, self._truths.get(effect.request.number)
+            if effect.robot != robot or truth is None or request.stop != truth.served:
+                continue
+            if handling_of(request.action) == LOAD:
+                truth.loaders.setdefault(request.stop, robot)
+            if self._serves(robot, truth, record.truth.position[robot], [effect]):
+                truth.served += 1
+                truth.stayed = 0.0
+
     def _serves(self, robot: int, truth: _DeliveryTruth, position: Array, effects: list[ActionEffect]) -> bool:
         """Count a tick at the next stop, and return whether the robot has now served it."""
         stop, placed = truth.task.stops[truth.served], self._robots[robot]

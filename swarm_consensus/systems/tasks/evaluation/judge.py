@@ -52,6 +52,9 @@ class TasksJudge(Judge):
             self._lost.discard(robot)
             if report.task is not None and report.number not in self._outcomes:
                 self._watch(robot, report.task, report, record)
+            elif record.observations:
+                for judge in self._judges.values():
+                    judge.watch_idle(robot, record)
             if robot not in self._latest or report.outcomes != self._latest[robot].outcomes:
                 for outcome in report.outcomes:
                     self._conclude(outcome)

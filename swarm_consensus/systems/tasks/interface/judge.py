@@ -19,6 +19,9 @@ class KindJudge(Judge, ABC):
     def watch(self, robot: int, task: StoredTask, report: TaskStatus, record: TickRecord) -> Mapping[int, str]:
         """Take a tick in which a robot holds a task. Describe the work that it has done twice, by its progress."""
 
+    def watch_idle(self, robot: int, record: TickRecord) -> None:
+        """Look at a running robot that reports no task."""
+
     @abstractmethod
     def is_done(self, number: int, lost: Container[int]) -> bool:
         """Return whether the robots have really done a watched task. `lost` drones were switched off in the air."""

@@ -269,6 +269,17 @@ def test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened(answ
     assert len({each.key for each in requests if each.action == "load"}) == loads
 
 
+def test_the_verdict_counts_an_action_whose_result_arrives_before_the_log_is_back():
+    faults = [{"robot": f"bot_{i}", "crash_s": 14, "restart_s": 16 + 4 * i} for i in range(2)]
+
+    def executor(request):
+        return True if request.abort or sim.state.time > 15 else None
+
+    with depot([order("a", robots=["bot_0"])], executor, 2, faults=faults) as sim:
+        becomes(sim, "a", "done")
+        assert sim.verdict().metrics["tasks_done"] == 1
+
+
 @pytest.mark.parametrize(("error", "tried"), [(False, 3), ({"fault": "robot"}, 1)])
 def test_a_broken_robot_leaves_service_and_no_order_fails(error, tried):
     failed = set()
