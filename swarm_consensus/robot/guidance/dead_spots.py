@@ -64,7 +64,7 @@ class DeadSpotPilot:
         contact = self._rule.contact
         if contact.is_in_contact and self._home is None:
             self._home = context.reference
-        is_cut_off = not contact.is_in_contact or self._lacks_computers(context)
+        is_cut_off = not contact.is_in_contact or self._is_beyond_coverage(context)
         if not is_cut_off or not (contact.must_return or any(each.awaits_log for each in intents)):
             self._sought = None
         elif self._sought is None:
@@ -75,12 +75,16 @@ class DeadSpotPilot:
         self._goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
         self._cause = _SEEKING if lay_by is None else _BACKING
 
-    def _lacks_computers(self, context: TickContext) -> bool:
-        """Robots in a dead spot may hear each other and still have no log. In coverage, moving would not help."""
+    def _is_beyond_coverage(self, context: TickContext) -> bool:
+        """Return whether the robot misses the computers, or else all robots, where no access point reaches.
+
+        It may count as in contact all the same: through another robot there, or as a quorum by itself.
+        """
         config, last = self._config, context.neighbours.lease.last
-        if config.teammates is None or not config.computers:
+        expected = config.computers or [robot for robot in range(len(config.roster)) if robot != config.index]
+        if config.teammates is None or not (expected and (config.computers or config.teammates.access_points)):
             return False
-        if any(last[computer] >= context.tick - 2 * config.max_age for computer in config.computers):
+        if any(last[each] >= context.tick - 2 * config.max_age for each in expected):
             return False
         reach = config.radio_range * (1.0 if self._sought is None else _WELL_COVERED)
         return all(math.dist(point, context.here.numbers[:2]) > reach for point in config.teammates.access_points)

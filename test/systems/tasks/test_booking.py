@@ -79,6 +79,15 @@ def site(rovers: int = 1, **keys: Any) -> tuple[Simulation, list[str]]:
     return Simulation(world, executor=lambda request: actions.append(request.key) or True), actions
 
 
+@pytest.mark.slow
+def test_an_idle_robot_returns_into_coverage_although_it_is_a_quorum_by_itself() -> None:
+    radio = {"range_m": 3, "access_points_m": [[-9, 0]]}
+    world = scanning([[-5, 0], [-8, -2]], radio=radio, agreement={}, mission={"behaviour": "tasks"}, duration_s=25)
+    sim = Simulation(world)
+    until(sim, lambda state: state.positions[0, 0] < -6.0)
+    assert not sim.verdict().has_failure
+
+
 def finish(sim: Simulation) -> None:
     until(sim, lambda state: state.status[0] and state.status[0].report_of(TaskStatus).done == 2)
     verdict = sim.verdict()
