@@ -55,9 +55,13 @@ def test_a_rectangle_takes_a_narrow_passage_only_if_that_saves_time(end, takes_i
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("start", [[7, 8], [8, 11], [11, 4]], ids=["ahead", "at a slant", "from the side"])
+@pytest.mark.parametrize(
+    "start", [[7, 8], [8, 11], [11, 4], [14, 12]], ids=["ahead", "at a slant", "from the side", "from behind"]
+)
 def test_a_rover_enters_a_corridor_without_a_stop(start):
     station = {"at_m": [13, 8], "heading_rad": 0, "within_m": 0.05, "approach_m": 1}
     heading = float(np.arctan2(8 - start[1], 12 - start[0]))
-    positions, speeds = drive(start, heading, station, [box(13.7, 7.5, 15, 8.5)], lambda at: at[0] > 12.5)
+    positions, speeds = drive(
+        start, heading, station, [box(13.7, 7.5, 15, 8.5)], lambda at: at[0] > 12.5 and abs(at[1] - 8) < 0.2
+    )
     assert speeds[np.hypot(*(positions - [12, 8]).T) < 2].min() > 0.1

@@ -12,14 +12,16 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.arrays import Array, length
 
 _SHARE: Final = 0.7  # of its stopping distance, by which a rover keeps wider
 _LEAST: Final = 0.2  # m, below which that is not worth it
 _PROBE: Final = 0.1  # m to each side of a waypoint, at which the wall shows
 _STEPS: Final = (1.0, 0.7, 0.45, 0.25)  # shares of the widest offset, in the order in which they are tried
 _REACHED: Final = 0.3  # m
+_WORTH: Final = 0.3  # m of cost, that a bend less is worth
 
 
 def widest_offset(vehicle: VehicleModel, speed: float) -> float:
@@ -37,8 +39,10 @@ class WideCorners:
         self._corner = (math.inf, math.inf)  # m, the last waypoint
         self._aim: Array | None = None  # (2,) m, that replaces it
 
-    def aim(self, position: Array, waypoint: Array) -> Array:
-        """Return where to head for instead of the next waypoint of a shortest path; all are (2,) m."""
+    def aim(self, position: Array, waypoint: Array, goal: Array) -> Array:
+        """Return where to head for instead of the next waypoint of a shortest path to a goal; all are (2,) m."""
+        if self._paths.zones is not None and math.dist(position, waypoint) < 2.0 * self._offset:
+            waypoint = self._past_outline(position, waypoint, goal, self._paths.zones)
         x, y = waypoint.tolist()
         if (x, y) != self._corner:
             self._corner = x, y
@@ -47,6 +51,16 @@ class WideCorners:
         if aim is None or math.dist(position, aim) < _REACHED:
             return waypoint
         return aim if self._paths.is_free(self._paths.nearest_free_point(position), aim) else waypoint
+
+    def _past_outline(self, position: Array, waypoint: Array, goal: Array, zones: ZoneTraffic) -> Array:
+        """A path also bends where it enters a slow zone. Leave that bend out if the straight way costs little more."""
+        points = self._paths.way(position, goal)
+        beyond = int((length(points - position) > 2.0 * self._offset).argmax())
+        if beyond < 2 or not self._paths.is_free(self._paths.nearest_free_point(position), points[beyond]):
+            return waypoint
+        along = zones.layout.costs(points[:beyond], points[1 : beyond + 1], zones.avoided).sum()
+        direct = zones.layout.costs(position, points[beyond : beyond + 1], zones.avoided)[0]
+        return np.asarray(points[beyond]) if direct < along + _WORTH else waypoint
 
     def _beside(self, position: Array, corner: Array) -> Array | None:
         paths, (x, y) = self._paths, (corner - position).tolist()

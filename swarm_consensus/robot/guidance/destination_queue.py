@@ -11,8 +11,10 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Final, TypeAlias
 
 import numpy as np
+import shapely
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
+from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.corridor_lookout import CorridorLookout
 from swarm_consensus.robot.guidance.waiting_place import ROOM, waiting_place
@@ -27,8 +29,11 @@ _OVERDUE_S: Final = 15.0  # for which a station is free before the robots ahead 
 _OCCUPIES: Final = 0.6  # m from a destination, plus the length of its corridor, within which a robot is using it
 _CLEAR: Final = 0.7  # m from the corridor, at which a robot that leaves is under way
 _LEAVING_S: Final = 6.0  # that it may take for that
+_MOVING: Final = 0.1  # m/s
+_THIN: Final = 0.001  # m
 
 Rivals: TypeAlias = Callable[[], Collection[int]]  # returns the other robots known to have the same destination
+Onward: TypeAlias = Callable[[int], Sequence[Array]]  # returns where another robot may go from there, m
 
 
 def is_in_corridor(corridor: ApproachCorridor, place: Sequence[float], margin: float = 0.0) -> bool:
@@ -59,11 +64,14 @@ class DestinationQueue:
         Whether the station is free, and no other robot is nearer to its entrance.
     """
 
-    def __init__(self, robot: RobotContext, destination: Destination, stay: float, rivals: Rivals) -> None:
+    def __init__(
+        self, robot: RobotContext, destination: Destination, stay: float, rivals: Rivals, onward: Onward
+    ) -> None:
         self._robot = robot
         self._destination = destination
         self._stay = round(stay * robot.config.rate)  # ticks
         self._rivals = rivals
+        self._onward = onward
         self._occupants: dict[int, int] = {}  # the robots at the destination, and the tick since which they are
         self._lookout: CorridorLookout | None = None
         self._origin: Array | None = None  # (2,) m, where the trip began
@@ -102,6 +110,8 @@ class DestinationQueue:
         distance, passing = math.dist(here, entrance), context.neighbours.widest + ROOM
         is_near = self.place is not None or distance < passing + _EARLY
         users = self._users(context, corridor, places) if is_near else []
+        if users and self.place is None and distance > passing + _LOOKOUT:  # one that leaves will have gone by then
+            users = [robot for robot in users if not _leaves(context, corridor, robot)]
         if not users and distance < passing + _LOOKOUT:
             users = self._unheard_users(context, corridor)
         self._free = 0.0 if users else self._free + self._robot.config.period * (self.place is not None)
@@ -113,7 +123,7 @@ class DestinationQueue:
         if not (users or first) or is_in_corridor(corridor, here.tolist()):
             self.place = None
         elif self.place is None or (len(first) != self._rank and context.tick % self._robot.config.rate == 0):
-            self._choose_place(context, corridor, len(first))
+            self._choose_place(context, corridor, len(first), (first or users)[0])
         self.awaited = None if self.place is None else (users or first)[0]
         self.has_turn = self.place is None and not nearer and distance < passing + _LOOKOUT
         return len(first)
@@ -127,13 +137,22 @@ class DestinationQueue:
         self._inside = {robot: tick for robot, tick in self._inside.items() if tick > oldest} | inside
         return [each for each in self._inside if each in places and is_in_corridor(corridor, places[each], _CLEAR)]
 
-    def _choose_place(self, context: TickContext, corridor: ApproachCorridor, rank: int) -> None:
-        """The robot in the station is expected to leave towards where this one has come from."""
+    def _choose_place(self, context: TickContext, corridor: ApproachCorridor, rank: int, ahead: int) -> None:
+        """Unless more is known, the robot `ahead` is expected to leave towards where this one has come from."""
         assert self._origin is not None
-        planner, apart = self._robot.planner, context.neighbours.widest
-        way_out = planner.way(np.array(corridor.point(-corridor.length)), self._origin)
+        config, planner, apart = self._robot.config, self._robot.planner, context.neighbours.widest
+        entrance = np.array(corridor.point(-corridor.length))
+        ways: list[Array] = []
+        for end in self._onward(ahead) or [self._origin]:
+            if planner.pay_for_goal() or not ways:
+                ways.append(planner.way(entrance, end[:2]))
+        swing = widest_offset(config.vehicle, config.roster[config.index].speed)  # m, by which it may be beside them
+        way_out = shapely.MultiLineString(ways).buffer(max(swing, _THIN), quad_segs=1)
         self.place = context.reference.copy()
-        self.place[:2] = waiting_place(corridor, self.place[:2], way_out, rank, apart, planner.guidance, planner.zones)
+        has_time = ahead in self._rivals()
+        self.place[:2] = waiting_place(
+            corridor, self.place[:2], way_out, rank, has_time, apart, planner.guidance, planner.zones
+        )
         self._rank = rank
         self.has_queued = True
 
@@ -145,6 +164,14 @@ class DestinationQueue:
             return []
         self._lookout = self._lookout or CorridorLookout(self._robot, corridor)
         return unheard if self._lookout.sees_a_body(context) else []
+
+
+def _leaves(context: TickContext, corridor: ApproachCorridor, robot: int) -> bool:
+    """Return whether a robot moves out of a corridor, or is at its entrance and does not move in."""
+    (u, v, _), places = context.neighbours.velocity(robot), context.neighbours.places
+    inwards = u * math.cos(corridor.heading) + v * math.sin(corridor.heading)
+    is_outside = corridor.coordinates(places.x[robot], places.y[robot])[0] < -corridor.length
+    return inwards < (_MOVING if is_outside else -_MOVING)
 
 
 def _has_way(guide: PathGuide, place: Array, entrance: Array, near: float) -> bool:

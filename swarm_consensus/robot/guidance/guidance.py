@@ -207,7 +207,7 @@ class MotionGuidance:
         constraints = self._shield.constraints(self._systems.closed())
         if self.giving_way.cause is None:
             self._systems.add_constraints(constraints)
-        if self._systems.take_commands:
+        if self._systems.take_commands or self._shield.filter.corridor.active is not None:  # it must start at once
             self.deadlock.excuse_if_apart(tick, constraints)
         return constraints
 

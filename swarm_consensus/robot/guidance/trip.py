@@ -16,16 +16,17 @@ from typing import Final
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
+from swarm_consensus.motion.behaviour import Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.destination_queue import DestinationQueue, Rivals
+from swarm_consensus.robot.guidance.destination_queue import DestinationQueue, Onward, Rivals
 from swarm_consensus.robot.guidance.docking import Docking
-from swarm_consensus.robot.guidance.positioning import Positioning
+from swarm_consensus.robot.guidance.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.robot.guidance.run_in import RANGE, run_in
 from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
@@ -38,9 +39,11 @@ THERE: Final = 0.3  # m, within which a destination is reached
 BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
 _SETTLES_S: Final = 3.0  # for which the setpoint must be there if the body cannot get as near, as in wind
 _HELD_UP_S: Final = 1.0  # without progress, after which a robot looks whether it is another's turn
+_RUNS_IN_S: Final = 2.5  # without progress, after which a rover leaves its arc; the path is measured once per second
 _STEP: Final = 0.1  # m by which the remaining path must shrink to count as progress
 _DETOUR: Final = 0.5  # m in any direction that count as progress, the first time; Nav2's default
 _TURNING: Final = 0.2  # rad/s, beyond the noise of odometry
+_FACING: Final = 0.15  # rad
 _WAITING: Final = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
 
 
@@ -67,6 +70,8 @@ class Trip:
         robot waits for its turn at the destination.
     rivals
         Returns the other robots that are known to have the same destination.
+    onward
+        Returns where such a robot may go afterwards, m.
 
     Attributes
     ----------
@@ -88,6 +93,7 @@ class Trip:
         stay: float | None = None,
         patience: float | None = None,
         rivals: Rivals = tuple,
+        onward: Onward = lambda _: (),
     ) -> None:
         self._robot = robot
         self._source = source
@@ -97,7 +103,7 @@ class Trip:
         if corridor is not None:
             position = np.array((*corridor.point(-corridor.length), position[2]))
         self._goal = TripGoal(spatial(position), None if stay is None else stay + _SETTLES_S)  # the body lags
-        self._queue = DestinationQueue(robot, destination, stay or 0.0, rivals)
+        self._queue = DestinationQueue(robot, destination, stay or 0.0, rivals, onward)
         self.target = position
         self.watch = ProgressWatch(_STEP, _DETOUR)
         self.outcome = TripOutcome.UNDER_WAY
@@ -123,7 +129,7 @@ class Trip:
         awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
         return Intent(
             goal=self.goal,
-            steer=self.override if takes_pose and (self.is_there or self._runs_in) else None,
+            steer=self.override if takes_pose and (self.is_there or self._runs_in or self._is_in_line) else None,
             queues_behind=None if self.is_there else self._queue.awaited,
             takes_turns=self.destination.corridor is not None and self._queue.place is None,
             has_queued=self._queue.has_queued,
@@ -132,12 +138,20 @@ class Trip:
         )
 
     @property
+    def _is_in_line(self) -> bool:
+        """Whether a differential drive is at its place in the queue of a station."""
+        place, context = self._queue.place, self._context
+        if place is None or context is None or self.is_there or not self._robot.config.vehicle.on_axle:
+            return False
+        return math.dist(context.here.numbers[:2], place[:2]) < THERE
+
+    @property
     def _runs_in(self) -> bool:
         """Whether the robot is near a corridor that it may enter forwards, and has not begun to line up."""
         corridor, context = self.destination.corridor, self._context
         if corridor is None or corridor.backwards or context is None or self._positioning is not None:
             return False
-        is_free = self._queue.place is None and context.corridor is None and self.watch.idle < _HELD_UP_S
+        is_free = self._queue.place is None and context.corridor is None and self.watch.idle < _RUNS_IN_S
         is_near = math.dist(context.here.numbers[:2], self._goal.position[:2]) < RANGE
         return is_free and is_near and self._robot.config.vehicle.on_axle
 
@@ -249,14 +263,14 @@ class Trip:
     def override(self, situation: Situation) -> Override | None:
         """Return how to come to rest at the pose; None until the robot is there, or runs in to a corridor."""
         context, destination = self._context, self.destination
-        if self._runs_in and destination.corridor is not None:
-            vehicle, guide = self._robot.config.vehicle, self._robot.planner.guidance
-            velocity = run_in(vehicle, destination.corridor, situation.position, situation.speed, guide)
-            if velocity is not None:
-                return Override(PreferredVelocity(velocity, arrived=False, pushing=True))
-        if not self.is_there or context is None or context.odometry is None:
+        if context is None or context.odometry is None:
             return None
         config, pose, positioning = self._robot.config, VehiclePose(context.odometry), self._positioning
+        if (command := self._before_corridor(pose, situation.speed)) is not None:
+            waits = self._is_in_line
+            return replace(commanded(command, pose.heading, waits), yields=True, waits=waits)
+        if not self.is_there:
+            return None
         if positioning is None and destination.corridor is not None:
             positioning = Docking(config, destination, destination.corridor)
         elif positioning is None:
@@ -267,6 +281,17 @@ class Trip:
         target = situation.position.copy()
         target[: self._dims] = self.target[: self._dims]
         return positioning.step(pose, situation.position, target)
+
+    def _before_corridor(self, pose: VehiclePose, speed: float) -> VelocityCommand | None:
+        """Return the command of a rover that runs in, or that faces the entrance while it waits; else None."""
+        config, corridor = self._robot.config, self.destination.corridor
+        if corridor is None:
+            return None
+        if self._is_in_line:
+            x, y = corridor.point(-corridor.length)
+            angle = math.remainder(math.atan2(y - pose.position[1], x - pose.position[0]) - pose.heading, math.tau)
+            return UnicycleSteering(config).command(0.0, angle * (abs(angle) > _FACING), 0.0)
+        return run_in(config, corridor, pose, speed, self._robot.planner.guidance) if self._runs_in else None
 
     def steer(self, situation: Situation) -> Override:
         """Return how to move, for a trip that the mission's behaviour does not drive."""

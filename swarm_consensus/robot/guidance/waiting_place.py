@@ -18,6 +18,7 @@ _TURNING: Final = 0.3  # m of free space about a waiting place, which a doorway 
 _RINGS: Final[Array] = np.arange(0.0, 6.0, 0.4)  # m beyond the least distance, of the candidates
 _BEARINGS: Final[Array] = np.linspace(0.0, math.tau, 32, endpoint=False)
 _TO_ENTRANCE: Final = 1.5  # weight of that distance, since the station is idle meanwhile
+_EARLY: Final = 0.3  # weight of the way to the place, for a robot that would only stand meanwhile
 _IN_THE_WAY: Final = 4.0  # m of cost per metre that the way out lacks
 _HIDDEN: Final = 4.0  # m of cost for a place that does not see the entrance
 _TRIED: Final = 20  # candidates, for a line of sight
@@ -26,23 +27,25 @@ _TRIED: Final = 20  # candidates, for a line of sight
 def waiting_place(
     corridor: ApproachCorridor,
     here: Array,
-    way_out: Array,
+    way_out: shapely.Geometry,
     rank: int,
+    has_time: bool,
     apart: float,
     guide: PathGuide,
     zones: ZoneTraffic | None,
 ) -> Array:
     """Return the place for a robot at `here`, (2,) m, that has `rank` others ahead of it in the queue.
 
-    `way_out` is the path, (k, 2) m, that the robot in the station is expected to take, and `apart` their separation, m.
-    A robot that finds no place waits where it is.
+    `way_out` is where the robot in the station is expected to drive, and `apart` their separation, m.
+    It `has_time` unless that one is leaving already. A robot that finds no place waits where it is.
     """
     entrance, passing = np.array(corridor.point(-corridor.length)), apart + ROOM
     radii = passing + MOUTH + rank * (apart + 0.5 * ROOM) + _RINGS
     places = entrance + (radii[:, None, None] * np.column_stack((np.cos(_BEARINGS), np.sin(_BEARINGS)))).reshape(-1, 2)
     places = places[_has_room(corridor, places, passing, guide, zones)]
-    lack = np.maximum(passing - shapely.distance(shapely.linestrings(way_out), shapely.points(places)), 0.0)
-    costs = length(places - here) + _TO_ENTRANCE * length(places - entrance) + _IN_THE_WAY * lack
+    lack = np.maximum(passing - shapely.distance(way_out, shapely.points(places)), 0.0)
+    way_in = length(places - entrance) if zones is None else zones.layout.costs(places, entrance, frozenset(), math.inf)
+    costs = (_EARLY if has_time else 1.0) * length(places - here) + _TO_ENTRANCE * way_in + _IN_THE_WAY * lack
     best, least = here, math.inf
     for index in costs.argsort(kind="stable")[:_TRIED].tolist():
         if costs[index] >= least:

@@ -408,7 +408,7 @@ class PathPlanner:
     def _waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
         ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
         if self._corners is not None and ahead is not goal and not self.dead:
-            ahead = self._corners.aim(position, ahead)
+            ahead = self._corners.aim(position, ahead, goal)
         return ahead if self._mapper is None else self._mapper.paths.around(position, goal, ahead)
 
     def past_walls(self, position: Array, goal: Array) -> Array:

@@ -21,6 +21,7 @@ from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.guidance.facing import turning_to
 from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -34,7 +35,7 @@ from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE, RankedTri
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.targets import AHEAD, SLOW, TargetFinder, TargetKind, TrafficTarget, is_idle
-from swarm_consensus.systems.right_of_way.trajectory import Trajectory, resumed, timed
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, timed
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import Work
 
@@ -48,6 +49,7 @@ ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its 
 _LONGEST: Final = 3600.0  # s, the longest trip as far as priorities go
 _LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
 _LONG_LEAD: Final = 0.9  # s, for a rectangular rover: in a passage it cannot take a small step aside onto the roadmap
+_SHUFFLE, _SHUFFLE_S = 0.7, 1.5  # m and s, of a step aside that it leaves out, since that takes two turns
 
 
 class RightOfWay(SystemComponent):
@@ -59,7 +61,8 @@ class RightOfWay(SystemComponent):
         self._rate: int = config.rate
         self._every: int = max(1, round(EVERY * config.rate))
         self._apart: float = 2.0 * (me.radius + me.reach + me.localisation[0])
-        self._lead = _LEAD if config.vehicle.footprint is None else _LONG_LEAD
+        self._is_rectangle: bool = config.vehicle.footprint is not None
+        self._lead = _LONG_LEAD if self._is_rectangle else _LEAD
         self.grow()
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance, robot.planner.budget)
@@ -157,6 +160,9 @@ class RightOfWay(SystemComponent):
             velocity = climbing(velocity, float(here[2]), self._level, situation.speed)
             return replace(preferred, velocity=velocity, arrived=False, keeps_course=True)
         u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)
+        if self._is_rectangle and planner.course and not self._is_wedged:
+            later = _departure(planner.course, self._tick / self._rate, float(here[0]), float(here[1]))
+            u, v = (u, v) if later is None else turning_to(situation, later[0], later[1])
         waits = math.hypot(u, v) < SLOW or u * float(velocity[0]) + v * float(velocity[1]) < 0.0
         velocity[0], velocity[1] = u, v
         return PreferredVelocity(
@@ -372,6 +378,7 @@ class RightOfWay(SystemComponent):
         """Return the robots and the closed areas that a robot at an altitude, m, can run into."""
         neighbours = context.neighbours
         places, found = neighbours.places, []
+        here, stands = context.here.numbers, math.hypot(context.moves[0], context.moves[1]) < SLOW
         for robot in neighbours.placed:
             x, y, apart = places.x[robot], places.y[robot], neighbours.margins.apart[robot]
             if robot in neighbours.lost:
@@ -382,7 +389,10 @@ class RightOfWay(SystemComponent):
                 found.append(Other.fixed(robot, x, y, apart))
                 continue
             u, v, _ = neighbours.velocity(robot)
-            found.append(Other(robot, x, y, apart, self._margins[robot], plans.get(robot), math.hypot(u, v) < SLOW))
+            margin = self._margins[robot]
+            if stands:  # a robot that is near already need not make room for one that only leaves
+                margin = min(margin, max(math.hypot(x - here[0], y - here[1]) - apart - MARGIN, MARGIN))
+            found.append(Other(robot, x, y, apart, margin, plans.get(robot), math.hypot(u, v) < SLOW))
         for disc in self._robot.components.closed():
             found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))
         return found
@@ -432,6 +442,14 @@ class RightOfWay(SystemComponent):
     def _is_displaced(self) -> bool:
         """Whether the robot has made way, and is not back yet."""
         return self._trip is not None and self._trip.done and self._trip.rank != PARKED
+
+
+def _departure(course: Trajectory, now: float, x: float, y: float) -> tuple[float, float] | None:
+    """Return the offset, m, to where a course leads a robot at (x, y) later; None unless it stays near for now."""
+    if any(math.dist(position_at(course, now + share * _SHUFFLE_S), (x, y)) > _SHUFFLE for share in (0.5, 1.0)):
+        return None
+    offsets = [(u - x, v - y) for time, u, v in course if time > now]
+    return next((each for each in offsets if math.hypot(each[0], each[1]) > 2.0 * _SHUFFLE), None)
 
 
 def _is_shared(trip: RankedTrip, others: list[Other]) -> bool:

@@ -92,7 +92,8 @@ class ZoneApproach:
         self.awaited = min(missing & closed or missing) if missing and is_near else None
         line_place = self._place_in_line(context, gated - touched, now) if is_passable else None
         self._face_door(here, line_place)
-        if line_place is not None:
+        follows = line_place is None and is_passable and self._follows(context)
+        if line_place is not None or follows:
             self._place = line_place
         else:
             self._find_place(context, gated - touched, now)
@@ -100,7 +101,7 @@ class ZoneApproach:
             exit_place = way[-1]  # cohesion would keep it with those that wait
         traffic.diversion = exit_place if self._place is None else self._place
         traffic.has_turn = self.awaited is None and bool(self.needed or touched & self.limited)
-        traffic.barred = gated - touched - (ahead | crossing.later if self.awaited is None else set())
+        traffic.barred = gated - touched - (ahead | crossing.later if self.awaited is None or follows else set())
 
     @property
     def stands_aside(self) -> bool:
@@ -127,6 +128,15 @@ class ZoneApproach:
             self._paused = now + _PAUSE_S
         return place
 
+    def _follows(self, context: TickContext) -> bool:
+        """Return whether the robot may stay on its path while it waits for a door."""
+        line, access, neighbours = self._line, self._access, context.neighbours
+        if line is None or access is None or not self.needed:
+            return False
+        ahead = access.leases.ahead(line.door)
+        is_known = ahead <= set(neighbours.placed).difference(neighbours.lost)
+        return is_known and line.may_follow(ahead, context.reference[:2])
+
     def _face_door(self, here: Array, place: Array | None) -> None:
         within = _THERE * (0.75 if self.facing is None else 1.5)
         is_there = place is not None and math.dist(here, place) < within
@@ -151,7 +161,8 @@ class ZoneApproach:
             return
         neighbours, layout, points = context.neighbours, self._traffic.layout, self.crossing.points
         is_gated = np.any([shapely.contains_xy(layout.grown[each], *points.T) for each in gated], axis=0)
-        others = np.vstack((neighbours.positions(list(neighbours.placed))[:, :2], ways))
+        docks = [disc.middle for disc in self._robot.components.closed()]
+        others = np.vstack((neighbours.positions(list(neighbours.placed))[:, :2], ways, *docks))
         entrance, guide = points[is_gated.argmax()], self._robot.planner.guidance
         self._place = place_to_wait(layout, gated, here, entrance, others, apart, guide, self._is_next)
         self._chosen = now

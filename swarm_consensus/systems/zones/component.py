@@ -21,12 +21,11 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOOR, PacketHandler
 from swarm_consensus.robot.devices import EXECUTOR, Devices
+from swarm_consensus.robot.guidance.facing import turning_to
 from swarm_consensus.robot.planning.behaviour_target import behaviour_target
-from swarm_consensus.robot.planning.lazy_situation import context_of
 from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent, VelocityConstraint
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
 from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
@@ -41,8 +40,6 @@ _PUSHES_S: Final = 3.0  # for which a robot without a path wants a zone after it
 _KEPT_S: Final = 2.0  # for which a goal counts after the robot has last steered for it
 _AT_DOOR: Final = 0.5  # m from where the shield would stop it, at which a robot waits for a door
 _SLOW: Final = 0.05  # m/s
-_NUDGE: Final = 0.03  # m/s, enough for the tracking controller to turn towards
-_FACING: Final = 0.2  # rad
 _TOO_FAST: Final = 1.1  # share of a limit that the mean speed by odometry must exceed for an alarm
 _MEAN_S: Final = 1.0  # time constant of that mean
 _ALARM_S: Final = 60.0  # for which it is reported
@@ -182,21 +179,13 @@ class ZonesComponent(SystemComponent):
             velocity = np.zeros(len(here))
         elif contact is None and self._approach.facing is not None:
             velocity = np.zeros(len(here))
-            velocity[:2] = self._turning(situation, self._approach.facing)
+            velocity[:2] = turning_to(situation, *self._approach.facing.tolist())
         elif place is not None:
             goal = np.concatenate((place, here[2:]))
             velocity = attraction(here, self._robot.planner.guidance.waypoint(here, goal), goal, GAIN, situation.speed)
         else:
             return preferred
         return replace(preferred, velocity=velocity, arrived=False, pushing=False, left=None)
-
-    def _turning(self, situation: Situation, facing: Array) -> Array:
-        """Return a velocity that turns a rover in a direction, (2,), and hardly moves it; zero once it faces that."""
-        odometry = context_of(situation).odometry
-        if odometry is None or self._robot.config.vehicle.dims == 3:
-            return np.zeros(2)
-        error = math.remainder(math.atan2(facing[1], facing[0]) - heading_of(odometry.orientation), math.tau)
-        return _NUDGE * facing * (abs(error) > _FACING)
 
     def _route_ahead(self, situation: Situation, preferred: PreferredVelocity) -> Array | None:
         """Return the path of the winning intent, (k, 2) m, or else the target of the behaviour; None if it has none."""

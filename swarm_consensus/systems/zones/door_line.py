@@ -37,11 +37,13 @@ class DoorLine:
         self._first = depth + layout.clearance + _BRAKING  # m from the middle
         self._here: set[int] = set()  # the rivals on this side
         self._oncoming: dict[int, bool] = {}  # by rival: it was on the other side when it joined the queue
+        self._distances: dict[int, float] = {}  # by rival: m from the middle of the door
         self._has_deferred = False
 
     def observe(self, rivals: Mapping[int, Sequence[float]]) -> None:
         """Take the positions of the other robots that hold the door or wait for it, m."""
         self._here = {robot for robot, at in rivals.items() if (np.array(at) - self._middle) @ self.outward > 0.0}
+        self._distances = {robot: math.dist(at, self._middle) for robot, at in rivals.items()}
         self._oncoming = {robot: self._oncoming.get(robot, robot not in self._here) for robot in rivals}
 
     def defers(self, ahead: Collection[int]) -> bool:
@@ -54,6 +56,12 @@ class DoorLine:
             return False
         self._has_deferred = True
         return True
+
+    def may_follow(self, ahead: Collection[int], here: Array) -> bool:
+        """Return whether all robots `ahead` go the same way and are in front of `here`, m, so that none must pass."""
+        own = math.dist(here, self._middle)
+        is_behind = any(self._distances[robot] > own for robot in ahead if robot in self._here)
+        return not (is_behind or any(self._oncoming[robot] for robot in ahead))
 
     def place(self, ahead: Collection[int], apart: float, gated: frozenset[int], guide: PathGuide) -> Array | None:
         """Return the place behind the robots `ahead`, (2,) m; None if it is in a `gated` zone, or no robot could pass.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from itertools import islice
 
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
@@ -22,6 +23,7 @@ from swarm_consensus.utilities.arrays import Array, Vector
 ACTION_S = 300.0  # without a result, after which an action counts as blocked
 RETRY_S = 30.0  # after an error of the station
 TRIES = 3  # robots that try an action, and attempts of an empty robot at a faulty station
+_GUESSED = 3  # free tasks, of which another robot is expected to take one next
 _STANDS = 0.05  # m/s
 
 
@@ -42,7 +44,8 @@ class DeliveryExecution(Execution):
         stop = self._stop = self.task.stops[self.progress]
         config = self._robot.config
         unnamed = Destination(stop.place(config.task.altitude), slack=SLACK + 0.05)
-        self._trip = Trip(self._robot, Source.TASK, config.places.get(stop.name, unnamed), 0.0, rivals=self._rivals)
+        destination = config.places.get(stop.name, unnamed)
+        self._trip = Trip(self._robot, Source.TASK, destination, 0.0, rivals=self._rivals, onward=self._onward)
         self._trip.must_stand = bool(stop.action)
         self._stayed = 0  # ticks
         self._acted = 0  # ticks
@@ -207,6 +210,15 @@ class DeliveryExecution(Execution):
         held = [(entry.task.stops, part) for entry, part in self._board.held.values() if not part.stranded]
         bound = [part.robot for stops, part in held if stops and _is_same_place(stops[part.start], self._stop)]
         return [names.index(robot) for robot in bound if robot in names and robot != names[own]]
+
+    def _onward(self, robot: int) -> list[Array]:
+        """Return where a robot may go from this stop, m: to its next one, or else to where the oldest tasks begin."""
+        held = self._board.held.get(self._robot.config.names[robot])
+        own = () if held is None else held[0].task.stops[held[1].start :]
+        free = (each.task.stops for each in self._board.open.values() if not each.parts[0].robot)
+        stops = [stop for stop in own[:2] if not _is_same_place(stop, self._stop)][:1]
+        stops = stops or [stop for each in islice(free, _GUESSED) for stop in each[:1]]
+        return [stop.place() for stop in {(each.x, each.y): each for each in stops}.values()]
 
     def _advance(self) -> None:
         """Count the present stop as served."""

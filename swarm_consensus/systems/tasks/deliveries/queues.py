@@ -17,6 +17,7 @@ from swarm_consensus.systems.tasks.interface.site import TaskSite
 from swarm_consensus.systems.tasks.model.task import TaskStop
 
 MANOEUVRE_S = 8.0  # in which a rover lines up with a corridor, comes to rest, and turns away afterwards
+_UNHEARD_S = 25.0  # more in a dead spot, where two robots that meet slow each other down all the way
 _SPREAD = 0.3  # error of a forecast, as a share of the time until then
 _NEAREST = 4  # arrivals before its own at a station, and as many after it, that a robot counts
 _Station: TypeAlias = tuple[int, int]  # cm
@@ -89,6 +90,7 @@ class StationQueues:
             corridor = places[stop.name].corridor if stop.name in places else None
             after = 0.0 if last is None else last.after + last.lasts + self._travel(last.station, (stop.x, stop.y))
             lasts = occupancy(stop.stay_ms / 1000.0, 0.0 if corridor is None else corridor.length)
+            lasts += _UNHEARD_S * (lasts > 0.0 and stop.name in self._site.unheard_places)
             last = StationVisit((stop.x, stop.y), after, lasts)
             yield last
 

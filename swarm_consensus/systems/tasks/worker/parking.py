@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Container
 
 import numpy as np
+import shapely
 from msgspec.structs import replace
 
 from swarm_consensus.robot.destination import Destination
@@ -76,8 +77,8 @@ class Parking:
         place, apart = home.copy(), context.neighbours.widest
         for corridor in [each.corridor for each in self._robot.config.places.values() if each.corridor is not None]:
             if is_in_corridor(corridor, place.tolist(), apart):
-                planner, axis = self._robot.planner, np.array([corridor.point(0.0), corridor.point(-_WAY_IN)])
-                place[:2] = waiting_place(corridor, place[:2], axis, 1, apart, planner.guidance, planner.zones)
+                planner, axis = self._robot.planner, shapely.LineString([corridor.point(0.0), corridor.point(-_WAY_IN)])
+                place[:2] = waiting_place(corridor, place[:2], axis, 1, False, apart, planner.guidance, planner.zones)
         return place
 
     def _match(self, context: TickContext, present: Destination | None, busy: Container[str]) -> Destination | None:
