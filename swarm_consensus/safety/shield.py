@@ -96,8 +96,8 @@ class Shield:
             if config.zones
             else None
         )
-        self._speed_limits = None if self.zones is None else self.zones.speed_limits
-        self.gate = CommandGate(config, self.filter.body, self.filter.teammates, self._speed_limits)
+        limits = None if self.zones is None else self.zones.speed_limits
+        self.gate = CommandGate(config, self.filter.body, self.filter.teammates, limits)
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
         self._setpoint: Vector = (math.nan, math.nan, math.nan)
         self._tail: Vector | None = None
@@ -211,8 +211,8 @@ class Shield:
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
         """Decide whether the robot is cut off. `barred` is the admission protocol's reason to stop, if it has one."""
         before, teammates = self.cut_off, self.filter.teammates
-        if self._speed_limits is not None:
-            self._speed_limits.follow_course(None if self.filter.body is None else self.filter.body.heading)
+        if self.zones is not None and self.zones.speed_limits is not None:
+            self.zones.speed_limits.follow_course(None if self.filter.body is None else self.filter.body.heading)
         self.admitted = admitted
         self.cut_off = barred or (self._out_of_contact() if teammates is None else teammates.hold)
         self.territories.update(self._tick, admitted and self.cut_off is None)
