@@ -70,6 +70,7 @@ class ZoneSpot(NamedTuple):
     """What applies at one point."""
 
     extra: float  # cost per metre, beyond 1
+    speed: float  # m/s, at which the robot can drive there
     zones: dict[int, float]  # the distance to each zone that the body may overlap, m
     lanes: tuple[tuple[int, float, float], ...]  # those that are lanes, each with its unit vector
 
@@ -84,6 +85,8 @@ class ZoneLayout:
     regions
         These, then the lanes themselves, and then the part of the site in which each speed limit is the lowest.
         The `slow` areas come last. They lie between walls, so paths need not bend on their outlines.
+    has_slow_regions
+        Whether there is such a speed limit or area.
     """
 
     def __init__(
@@ -108,6 +111,9 @@ class ZoneLayout:
             slower = slower.union(area)
         self.regions = Regions([*shapes, *[area.shape for area in slow]])
         self._extras = np.array([*extras, *[area.extra for area in slow]])
+        self._speed = speed
+        self._slowing = np.where(np.arange(len(self._extras)) < self._lanes.stop, 0.0, self._extras)
+        self.has_slow_regions = bool(self._slowing.any())
         self.spot = lru_cache(maxsize=2**16)(self._spot)
 
     def _extra(self, avoided: frozenset[int]) -> Array:
@@ -131,6 +137,12 @@ class ZoneLayout:
                 back = self._against(steps[batch], shares)
                 costs[batch] += np.where(back > against, math.inf, _AGAINST * back).sum(axis=1)
         return costs
+
+    def delays(self, way: Array, speed: float) -> Array:
+        """Return how much longer than at a `speed`, m/s, each segment of a path, (k, 2) m, takes; (k - 1,) s."""
+        steps = np.diff(way, axis=0)
+        per_metre = np.maximum((1.0 + self._slowing) / self._speed - 1.0 / speed, 0.0) * (self._slowing > 0.0)
+        return np.asarray(length(steps) * (self.regions.shares(way[:-1], steps) @ per_metre))
 
     def avoidance(self, starts: Array, ends: Array, avoided: frozenset[int]) -> Array:
         """Return the part of `costs` that is due to the avoided zones. It is quick for the edges of a whole map."""
@@ -165,7 +177,8 @@ class ZoneLayout:
         zones = {zone: float(shapely.distance(self.polygons[zone], shapely.points(x, y))) for zone in near}
         angles = [(zone, self.zones[zone].direction) for zone in near]
         lanes = tuple([(zone, math.cos(angle), math.sin(angle)) for zone, angle in angles if angle is not None])
-        return ZoneSpot(float(within @ self._extra(avoided)), zones, lanes)
+        speed = self._speed / (1.0 + float(within @ self._slowing))
+        return ZoneSpot(float(within @ self._extra(avoided)), speed, zones, lanes)
 
 
 layout_of = lru_cache(maxsize=16)(ZoneLayout)  # shared by the robots of a process
@@ -214,6 +227,10 @@ class ZoneTraffic:
                 if not before * after or (before + after < distance and layout.crosses(zone, x, y, u, v)):
                     return math.inf
         return 0.5 * (start.extra + end.extra) * distance
+
+    def slowness(self, x: float, y: float, speed: float) -> float:
+        """Return how many times as long as at a `speed`, m/s, a short move at (x, y) takes."""
+        return max(speed / self.layout.spot(x, y, self.avoided).speed, 1.0) if self.layout.has_slow_regions else 1.0
 
     def bars(self, x: float, y: float, u: float, v: float) -> bool:
         """Return whether a short move from (x, y) to (u, v) leads into a barred zone, or deeper into one."""

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.planning.progress import ProgressWatch
+from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
@@ -49,6 +50,7 @@ ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its 
 _LONGEST: Final = 3600.0  # s, the longest trip as far as priorities go
 _LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
 _LONG_LEAD: Final = 0.9  # s, for a rectangular rover: in a passage it cannot take a small step aside onto the roadmap
+_SWING: Final = 0.45  # share of `widest_offset` that a fast rover adds to its margin, since it is rarely on its plan
 _SHUFFLE, _SHUFFLE_S = 0.7, 1.5  # m and s, of a step aside that it leaves out, since that takes two turns
 
 
@@ -62,7 +64,7 @@ class RightOfWay(SystemComponent):
         self._every: int = max(1, round(EVERY * config.rate))
         self._apart: float = 2.0 * (me.radius + me.reach + me.localisation[0])
         self._is_rectangle: bool = config.vehicle.footprint is not None
-        self._lead = _LONG_LEAD if self._is_rectangle else _LEAD
+        self._slowness = 1.0  # of the next part of its course, as `ZoneTraffic.slowness`
         self.grow()
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance, robot.planner.budget)
@@ -94,9 +96,9 @@ class RightOfWay(SystemComponent):
 
     def grow(self) -> None:
         config = self._robot.config
-        self._margins: list[float] = [
-            _margin(config.roster[self._index], peer, config.period) for peer in config.roster
-        ]
+        me = config.roster[self._index]
+        swing = _SWING * widest_offset(config.vehicle, me.speed)
+        self._margins: list[float] = [_margin(me, peer, config.period) + swing for peer in config.roster]
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == TOPIC:
@@ -134,11 +136,22 @@ class RightOfWay(SystemComponent):
             return
         if course is not None and context.tick > self._began:
             self._planner.course = resumed(course, context.tick / self._rate, x, y, self._speed)
+        self._slowness = self._slowness_ahead(context.tick / self._rate)
         self._decision = None
         self._decided = context.tick
         self._limits = set()
         self._message = () if plan is None else note(TOPIC, encode(plan, self._rate))
         self._repeats = plan is not None and FIXED < plan.rank < PARKED
+
+    def _slowness_ahead(self, now: float) -> float:
+        zones, course = self._robot.planner.zones, self._planner.course
+        if zones is None or course is None:
+            return 1.0
+        return max([zones.slowness(*position_at(course, time), self._speed) for time in (now, now + _SHUFFLE_S)])
+
+    @property
+    def _lead(self) -> float:
+        return _LONG_LEAD * self._slowness if self._is_rectangle else _LEAD
 
     def say(self, room: int) -> tuple[Raw, ...]:
         phase = (self._tick - self._decided) % self._every
@@ -161,7 +174,7 @@ class RightOfWay(SystemComponent):
             return replace(preferred, velocity=velocity, arrived=False, keeps_course=True)
         u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)
         if self._is_rectangle and planner.course and not self._is_wedged:
-            later = _departure(planner.course, self._tick / self._rate, float(here[0]), float(here[1]))
+            later = _departure(planner.course, self._tick / self._rate, float(here[0]), float(here[1]), self._slowness)
             u, v = (u, v) if later is None else turning_to(situation, later[0], later[1])
         waits = math.hypot(u, v) < SLOW or u * float(velocity[0]) + v * float(velocity[1]) < 0.0
         velocity[0], velocity[1] = u, v
@@ -291,7 +304,7 @@ class RightOfWay(SystemComponent):
         planner.keep_to(ahead.points, ahead.returns)
         self._speed = speed
         plan = yield from planner.plan(trip, direct, speed, self._others(context, plans, z), displaces=False)
-        control.decide(planner.course, direct, ahead.returns)
+        control.decide(planner.course, planner.slowed(direct, speed), ahead.returns)
         if not control.steers:
             planner.forget()
         if planner.blocker != NOBODY or not control.steers:
@@ -444,9 +457,10 @@ class RightOfWay(SystemComponent):
         return self._trip is not None and self._trip.done and self._trip.rank != PARKED
 
 
-def _departure(course: Trajectory, now: float, x: float, y: float) -> tuple[float, float] | None:
+def _departure(course: Trajectory, now: float, x: float, y: float, slowness: float) -> tuple[float, float] | None:
     """Return the offset, m, to where a course leads a robot at (x, y) later; None unless it stays near for now."""
-    if any(math.dist(position_at(course, now + share * _SHUFFLE_S), (x, y)) > _SHUFFLE for share in (0.5, 1.0)):
+    soon = slowness * _SHUFFLE_S
+    if any(math.dist(position_at(course, now + share * soon), (x, y)) > _SHUFFLE for share in (0.5, 1.0)):
         return None
     offsets = [(u - x, v - y) for time, u, v in course if time > now]
     return next((each for each in offsets if math.hypot(each[0], each[1]) > 2.0 * _SHUFFLE), None)

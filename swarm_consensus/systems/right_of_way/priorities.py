@@ -27,6 +27,7 @@ from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Rese
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex, tiles_of
 from swarm_consensus.systems.right_of_way.search import Found, Search
 from swarm_consensus.systems.right_of_way.sensed_roadmap import SensedRoadmap
+from swarm_consensus.systems.right_of_way.slow_zones import slowed
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, delayed, position_at, resumed, timed
 from swarm_consensus.utilities.work import Work
 
@@ -129,6 +130,11 @@ class PrioritisedPlanner:
             return timed([[x, y], [target[0], target[1]]], now, speed, math.inf)
         return timed(self.paths.way(np.array((x, y)), np.array(target)).tolist(), now, speed, math.inf)
 
+    def slowed(self, trajectory: Trajectory, speed: float) -> Trajectory:
+        """Add the delays in slow zones to a trajectory at a `speed`, m/s."""
+        zones = self.known.zones
+        return slowed(trajectory, speed, zones.layout) if zones and zones.layout.has_slow_regions else trajectory
+
     def plan(
         self, trip: RankedTrip, direct: Trajectory, speed: float, others: list[Other], displaces: bool
     ) -> Work[MotionPlan]:
@@ -141,6 +147,7 @@ class PrioritisedPlanner:
         if self._sensed is not None:
             self._follow_map(now)
         direct, is_whole = _within_horizon(direct, speed)
+        direct = self.slowed(direct, speed)
         stays = is_whole and not trip.passes
         if self._escape is not None and (yield from self._go_on_escaping(self._escape, trip, direct, speed, others)):
             return MotionPlan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)

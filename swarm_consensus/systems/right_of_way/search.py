@@ -14,6 +14,7 @@ import numpy as np
 
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
+from swarm_consensus.systems.right_of_way.slow_zones import slowed
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, hastened
 from swarm_consensus.utilities.work import Work
 
@@ -155,6 +156,7 @@ class Search:
                 or (c == u and d == v)
                 or not self._field.may_skip(c, d)
                 or not self._roadmap.sees(x, y, u, v)
+                or self._slowness(x, y) != self._slowness(u, v)
                 or (zones is not None and zones.are_dearer(np.array([(x, y), (c, d), (u, v)]))[-1])
                 or reserved.first_disc(shortcut) is not None
                 or reserved.first_conflict(shortcut, False, _CUT) != NOBODY
@@ -164,7 +166,13 @@ class Search:
         found.append(trajectory[-1])
         self._roadmap.budget.spent += _EXPANDING * len(trajectory)
         faster = hastened(found, self._speed)
+        if zones is not None and zones.layout.has_slow_regions:
+            faster = slowed(faster, self._speed, zones.layout)
         return faster if reserved.first_conflict(faster, stays, _CUT) == NOBODY else found
+
+    def _slowness(self, x: float, y: float) -> float:
+        zones = self._roadmap.zones
+        return 1.0 if zones is None else zones.slowness(x, y, self._speed)
 
     def _is_behind(self, vertex: Vertex, discs: list[Disc]) -> bool:
         following = self._first_step(vertex) if discs else None
@@ -226,17 +234,21 @@ class Search:
         vertex, field, zones = state.vertex, self._field, self._roadmap.zones
         improved: list[_State] = []
         discs = self._reserved.discs_near(vertex.x, vertex.y, self._roadmap.longest)
+        slowness = self._slowness(vertex.x, vertex.y)
         for other in field.successors(vertex):
             length = vertex.distance(other)
-            toll = field.toll(vertex, other, length / self._speed)
+            duration = length / self._speed
+            toll = field.toll(vertex, other, duration)
             if zones is not None:
+                delay = duration * (0.5 * (slowness + self._slowness(other.x, other.y)) - 1.0)  # a part of their toll
                 is_barred = zones.bars(vertex.x, vertex.y, other.x, other.y)
-                toll += math.inf if is_barred else self._roadmap.toll(vertex, other) / self._speed
+                toll += math.inf if is_barred else max(self._roadmap.toll(vertex, other) / self._speed - delay, 0.0)
+                duration += delay
             for disc in discs:
                 if disc.meets(vertex.x, vertex.y, other.x, other.y):
                     toll += disc.toll * (length + 1e-3)
             if toll < math.inf:
-                self._move(state, other, length / self._speed, toll, improved)
+                self._move(state, other, duration, toll, improved)
         self._expanded += 1
         return improved
 
