@@ -45,6 +45,8 @@ class Executors:
         By robot, the task whose load is really on board.
     delivered
         The tasks whose load was put down by an action.
+    acting
+        The robots whose mechanism has moved in the last tick.
     broken
         The robots whose lift does not work.
     failing
@@ -61,6 +63,7 @@ class Executors:
         self._results: dict[str, dict[str, ExecutorAnswer]] = defaultdict(dict)  # by robot and key
         self._taken: set[str] = set()  # tasks whose load has left its shelf
         self.running: dict[str, _Motion] = {}  # by robot
+        self.acting: set[str] = set()
         self.decks: dict[str, str] = {}
         self.delivered: set[str] = set()
         self.broken: set[str] = set()
@@ -116,6 +119,7 @@ class Executors:
                 self._find("wrong_pose", f"{request.robot} acts {distance:.2f} m and {turn:.2f} rad from {place.name}")
 
     def step(self, statuses: Sequence[Status | None]) -> None:
+        self.acting = set(self.running)
         for robot, index in self._index.items():
             self._check_belief(robot, statuses[index])
             motion, is_alive = self.running.get(robot), self._engine.alive[index]

@@ -90,7 +90,7 @@ class SiteScript(Script):
         return Sight(
             statuses,
             loaded=self.executors.decks,
-            acting=self.executors.running,
+            acting=self.executors.acting,
             has_orders=bool(self.warehouse.open),
             has_fault=faults.is_active or person.is_busy,
             barred=[faults.door_name] * faults.door.is_jammed + [self.plan.aisle] * person.is_aisle_closed,
