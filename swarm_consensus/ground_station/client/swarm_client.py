@@ -369,7 +369,7 @@ class SwarmClient:
             self._require_robot(robot)
         self._parse([action] if zone is None else [action, zone], robots)  # refuses what no robot would allow
         if tick is not None and not 0 <= tick <= LAST:
-            raise InputError([f"tick is {tick}, must be the tick of a zone's state"])
+            raise InputError([f"tick is {tick}, must be the tick of a zone's or a robot's state"])
         if tick is None and action != CLOSE:
             yield from self._questions.wait_for_contact()
             tick = self.tick

@@ -148,10 +148,20 @@ def _order(order: str) -> dict[str, Any]:
     return _operation(f"{order}_robot", _ORDERS[order], committed, 400, 403, 404, 409, 503, parameters=parameters)
 
 
+def _tick(source: str) -> dict[str, Any]:
+    number, text = {"type": "integer", "minimum": 0, "maximum": LAST}, f"From {source}. Keep it in a repetition."
+    return {"name": "tick", "in": "query", "required": True, "schema": number, "description": text}
+
+
+def _free_robot() -> dict[str, Any]:
+    text = "Confirm that a robot that failed before `tick` has been taken off the floor. Others then drive there."
+    committed = {200: _json("Committed", "The log has the order.")}
+    return _operation("free_robot", text, committed, 400, 403, 404, 409, 503, parameters=[_tick("/robots")])
+
+
 def _zone_order(order: str) -> dict[str, Any]:
-    required, number = {"in": "query", "required": True}, {"type": "integer", "minimum": 0, "maximum": LAST}
-    tick = {"name": "tick", **required, "schema": number, "description": "From /zones. Keep it in a repetition."}
-    robot = {"name": "robot", **required, "schema": {"type": "string", "minLength": 1, "maxLength": NAME}}
+    tick, name = _tick("/zones"), {"type": "string", "minLength": 1, "maxLength": NAME}
+    robot = {"name": "robot", "in": "query", "required": True, "schema": name}
     parameters = {CLOSE: [], REOPEN: [tick], FREE: [tick, robot]}[order]
     committed = {200: _json("Committed", "The log has the order.")}
     return _operation(f"{order}_zone", _ORDERS[order], committed, 400, 403, 404, 409, 503, parameters=parameters)
@@ -169,6 +179,7 @@ def description() -> dict[str, Any]:
         **_amendments(named),
         "/robots": {"get": _operation("list_robots", "List the robots.", {200: _json("RobotState", "Each.", True)})},
         **{f"/robots/{{name}}/{order}": named | {"post": _order(order)} for order in ROBOT_ORDERS},
+        f"/robots/{{name}}/{FREE}": named | {"post": _free_robot()},
         "/alarms": {"get": _operation("list_alarms", "List the alarms.", {200: _json("Alarm", "Each.", True)})},
         "/places": {"get": _operation("list_places", "List the places.", {200: _json("NamedPlace", "Each.", True)})},
         "/zones": {"get": _operation("list_zones", "List the zones.", {200: _json("ZoneState", "Each.", True)})},

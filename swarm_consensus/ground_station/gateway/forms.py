@@ -13,7 +13,7 @@ from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.ground_station.client.alarms import Alarm
 from swarm_consensus.ground_station.client.concerns import is_fit
 from swarm_consensus.ground_station.client.swarm_client import SwarmClient
-from swarm_consensus.robot.messages import Status
+from swarm_consensus.robot.messages import MOVING, Status
 from swarm_consensus.systems.tasks.public import TaskStatus, read_submission
 
 BODY = 32_768  # most bytes of a request's body
@@ -45,6 +45,7 @@ class RobotState(msgspec.Struct, frozen=True):
     position_m: list[float] = []  # x and y
     reason: str = ""  # why it is not under way, as a code
     age_s: float | None = None  # of the status; null if it has never been heard
+    tick: int = 0  # the robots' clock at the time of this answer
 
 
 class AlarmEvent(msgspec.Struct, frozen=True):
@@ -70,7 +71,8 @@ class Committed(msgspec.Struct, frozen=True):
 def robot_states(client: SwarmClient) -> list[RobotState]:
     alarms, states = list(client.watch.alarms.values()), []
     for name, recent in client.statuses().items():
-        state = RobotState(name, recent is not None, alarm="; ".join(e.text for e in alarms if name in e.robots))
+        alarm = "; ".join(each.text for each in alarms if name in each.robots)
+        state = RobotState(name, recent is not None, alarm=alarm, tick=client.tick)
         if (last := client.last_status(name)) is not None:
             state = _with_status(state, *last)
         states.append(state)
@@ -87,7 +89,8 @@ def _with_status(state: RobotState, status: Status, age: float) -> RobotState:
         return state
     in_service = bool(place) and work is not None and not work.out_of_service and is_fit(status)
     activity = "" if work is None else work.activity
-    return replace(state, in_service=in_service, status=status.text, activity=activity, reason=status.reason.value)
+    text = status.errand if status.errand and status.text == MOVING else status.text  # as on a dock
+    return replace(state, in_service=in_service, status=text, activity=activity, reason=status.reason.value)
 
 
 def alarm_events(told: Alarms, raised: Alarms, number: int, time_s: float) -> Iterator[AlarmEvent]:

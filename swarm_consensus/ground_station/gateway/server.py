@@ -40,7 +40,7 @@ from swarm_consensus.ground_station.gateway.forms import (
     robot_states,
 )
 from swarm_consensus.scenario.limits import shortened
-from swarm_consensus.systems.operators.public import CLOSE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS, Ruling
+from swarm_consensus.systems.operators.public import CLOSE, FREE, REOPEN, ROBOT_ORDERS, ZONE_ORDERS, Ruling
 from swarm_consensus.systems.shared_log.public import LAST
 from swarm_consensus.systems.tasks.public import StoredTask, TaskValidator, as_written
 
@@ -97,6 +97,7 @@ class GatewayServer:
         app.router.add_get("/robots", self._robots, allow_head=False)
         for order in ROBOT_ORDERS:
             app.router.add_post(f"/robots/{{name:[^/]+}}/{order}", partial(self._command, order))
+        app.router.add_post(f"/robots/{{name:[^/]+}}/{FREE}", self._free_robot)
         app.router.add_get("/alarms", self._alarms, allow_head=False)
         app.router.add_get("/places", self._places, allow_head=False)
         app.router.add_get("/zones", self._zones, allow_head=False)
@@ -176,6 +177,13 @@ class GatewayServer:
         if order == "empty" and not task:
             raise InputError(["task is missing; add ?task=NAME, with the robot's load as /robots shows it"])
         ruling = await asyncio.wrap_future(self._client.command(order, request.match_info["name"], task))
+        return _json(Committed(ruling.index))
+
+    async def _free_robot(self, request: web.Request) -> web.Response:
+        if "tick" not in request.query:  # a client may repeat the request at any time
+            raise InputError(["tick is missing; add ?tick=N, with the robot's tick as /robots shows it"])
+        tick = _number("tick", request.query["tick"], "the robot's tick as /robots shows it")
+        ruling = await asyncio.wrap_future(self._client.free_robot(request.match_info["name"], tick))
         return _json(Committed(ruling.index))
 
     async def _zones(self, _: web.Request) -> web.Response:

@@ -12,6 +12,7 @@ import ssl
 import subprocess
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
@@ -150,6 +151,46 @@ def test_a_silent_robot_is_an_alarm_in_robots_events_and_metrics_until_it_is_bac
         swarm.engine.radio_cut = frozenset()
         swarm.wait(4)
         assert next(each for each in events if each["alarm"]["cause"] == "silent")["kind"] == "alarm_ended"
+
+
+@pytest.mark.slow
+def test_a_failed_robot_is_declared_off_the_floor_while_another_reports_that_it_charges():
+    battery = {"capacity_j": 2000, "idle_w": 1, "motion_j_m": 8, "charge_w": 20, "start": {"bot_0": 0.3}}
+    docks = [{"name": "dock", "position_m": [4, 1], "power_w": 20}]
+    with closing(Depot(depot(battery=battery, docks=docks, agreement={"permits": {}}))) as swarm, ExitStack() as stack:
+        client = swarm.connect("wms")
+        thread = ServerThread(server.GatewayServer(client, TOKEN).app(), "127.0.0.1", 0)
+        stack.callback(thread.stop)
+        port = thread.start()
+        swarm.wait(20)
+        swarm.engine.switch_off(2)
+        swarm.until(lambda: "bot_2" in client.statuses()["bot_0"].lost)
+        swarm.wait(1.0)
+        charging, _, failed = call(port, "GET", "/robots")[1]
+        assert charging["status"] == "charging at dock"
+        order = stack.enter_context(ThreadPoolExecutor(1)).submit(
+            call, port, "POST", f"/robots/bot_2/free?tick={failed['tick']}"
+        )
+        while not wait([order], 0.01).done:
+            swarm.step()
+        assert order.result()[0] == 200
+        swarm.until(lambda: client.statuses()["bot_0"].taken_out == ("bot_2",), 5.0)
+
+
+@pytest.mark.parametrize(
+    ("operator", "rest", "status", "why"),
+    [
+        ("wms", "bot_1/free", 400, "tick is missing"),
+        ("wms", "bot_1/free?tick=x", 400, "tick is 'x'"),
+        ("wms", "bot1/free?tick=1", 404, "did you mean"),
+        ("wms", "bot_1/free?tick=1", 409, "is being received"),
+        ("guest", "bot_1/free?tick=1", 403, "guest"),
+    ],
+)
+def test_the_order_that_a_robot_is_off_the_floor_is_refused(ports, operator, rest, status, why):
+    found, content = call(ports[operator], "POST", f"/robots/{rest}")
+    assert found == status
+    assert why in content["problems"][0]
 
 
 def test_a_robot_leaves_service_and_returns(ports):
