@@ -12,6 +12,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.progress import ProgressWatch
+from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -118,7 +119,8 @@ class ZoneApproach:
             self._line = None
             return None
         if self._line is None or self._line.door != door:
-            self._line = DoorLine(layout, door, self.crossing.points[0])
+            swing = widest_offset(self._robot.config.vehicle, self._speed)
+            self._line = DoorLine(layout, door, self.crossing.points[0], swing)
         line, leases, known = self._line, access.leases, context.neighbours.places
         rivals = leases.rivals(door).intersection(context.neighbours.placed)
         line.observe({robot: (known.x[robot], known.y[robot]) for robot in rivals})

@@ -20,16 +20,19 @@ _SPACING: Final = 1.1  # between two robots, as a multiple of the distance at wh
 class DoorLine:
     """One robot's view of the line on the side of a `door` from which its path comes to the `entrance`, (2,) m.
 
+    The places are farther apart by the `swing` of a fast rover, m, or right of way would move it out of the line.
+
     Attributes
     ----------
     outward
         The direction of the line away from the door, (2,).
     """
 
-    def __init__(self, layout: ZoneLayout, door: int, entrance: Array) -> None:
+    def __init__(self, layout: ZoneLayout, door: int, entrance: Array, swing: float = 0.0) -> None:
         x, y, u, v, depth = capsule_of(layout.polygons[door])
         self.door = door
         self._layout = layout
+        self._swing = swing
         self._middle = np.array((0.5 * (x + u), 0.5 * (y + v)))
         self._across = np.array((u - x, v - y)) / math.hypot(u - x, v - y)
         normal = self._across[::-1] * (-1.0, 1.0)
@@ -70,7 +73,7 @@ class DoorLine:
         """
         in_front = sum([robot in self._here and not self._oncoming[robot] for robot in ahead])
         way_out = any(self._oncoming[robot] for robot in ahead)
-        place = self._middle + (self._first + (in_front + way_out) * _SPACING * apart) * self.outward
+        place = self._middle + (self._first + (in_front + way_out) * (_SPACING * apart + self._swing)) * self.outward
         sides = [place + sign * _SPACING * apart * self._across for sign in (1.0, -1.0)]
         is_gated = shapely.contains_xy([self._layout.grown[zone] for zone in gated], *place).any()
         is_free = shapely.contains_xy(guide.free, np.array([place, *sides])).all()
