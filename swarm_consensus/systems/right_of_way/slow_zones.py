@@ -26,10 +26,10 @@ def slowed(trajectory: Trajectory, speed: float, layout: ZoneLayout) -> Trajecto
             found.append((max(planned, found[-1][0]), end[0], end[1]))
             continue
         distance = math.dist(start[1:], end)
-        if not delay:
-            found.append((found[-1][0] + distance / speed, end[0], end[1]))
+        count = round(distance / _PIECE) if delay else 1
+        if count <= 1:
+            found.append((found[-1][0] + distance / speed + delay, end[0], end[1]))
             continue
-        count = math.ceil(distance / _PIECE)
         pieces = np.linspace(start[1:], end, count + 1)
         times = found[-1][0] + (distance / count / speed + layout.delays(pieces, speed)).cumsum()
         found += [(time, x, y) for time, (x, y) in zip(times.tolist(), pieces[1:].tolist(), strict=True)]

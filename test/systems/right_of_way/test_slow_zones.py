@@ -25,8 +25,10 @@ def test_a_robot_that_stands_passes_by_or_is_slow_anyway_has_no_delay(path, spee
 
 
 @pytest.mark.parametrize("speed", [1.0, 0.5])
-def test_a_robot_is_slow_only_inside_the_zone(speed):
-    trajectory, enters = slowed(timed(ACROSS, 0.0, speed, math.inf), speed, LAYOUT), 4.0 / speed
+@pytest.mark.parametrize("points", [2, 49])
+def test_a_robot_is_slow_only_inside_the_zone(speed, points):
+    path = np.linspace(*ACROSS, points).tolist()
+    trajectory, enters = slowed(timed(path, 0.0, speed, math.inf), speed, LAYOUT), 4.0 / speed
     places = [position_at(trajectory, time)[0] for time in (enters, enters + 8.0, enters + 16.0, 2.0 * enters + 16.0)]
     assert places == pytest.approx([-2.0, 0.0, 2.0, 6.0], abs=0.03)
 
