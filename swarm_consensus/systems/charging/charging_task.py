@@ -191,6 +191,8 @@ class ChargingPlanner:
         on = [dock for dock in range(len(self.docks)) if apart[dock] < self.keep[dock]]
         self.occupancy.remember(tick)
         self.occupancy.watch(neighbours)
+        if self._supply.failed:
+            self._supply.forget(tick, any(self._usable(queue) > 0 for queue, _ in self.rights.config.queues))
         if self._supply.has_stalled(tick, self._docked if len(self._plan) == 1 else None, self._charge):
             self._leaving = True
         self._docked = None
@@ -231,9 +233,9 @@ class ChargingPlanner:
         return self._fleet.is_quorum(~neighbours.census.lost_bits)
 
     def _note_barred(self) -> None:
-        """A dock stays barred during a visit while another is open: a second try would cost the robot its turn."""
+        """A dock stays barred during a visit while another is usable: a second try would cost the robot its turn."""
         closed = {dock for dock, way in enumerate(self._distances.ways) if way.is_closed}
-        self._barred = closed | self._barred if self._plan and not self._is_cut_off(self._plan[0]) else closed
+        self._barred = closed | self._barred if self._plan and self._usable(self._plan[0]) > 0 else closed
 
     def _is_cut_off(self, queue: str) -> bool:
         """Return whether zones bar some docks of a queue, and the others have no usable slot."""

@@ -12,7 +12,7 @@ AGAIN = 0.6  # state of charge at which a robot that could not leave, e.g. when 
 RISE = 0.005  # least increase of the state of charge that counts
 WINDOW = 0.1  # a dock gets the time in which its rated power adds this much; many gauges count in steps of 0.01
 WINDOW_S = 10.0  # and at least this long
-RETRY, FORGET = 3, 60  # windows for which a failed dock is avoided: if all have failed, and otherwise
+RETRY, FORGET = 3, 60  # windows for which a failed dock is avoided: if no other is usable, and otherwise
 
 
 class SupplyMonitor:
@@ -29,11 +29,14 @@ class SupplyMonitor:
     def all_failed(self) -> bool:
         return len(self.failed) >= self._docks
 
+    def forget(self, tick: int, has_usable_dock: bool) -> None:
+        """Give the dock that failed first another try, if it has been avoided for long enough."""
+        oldest = next(iter(self.failed), None)
+        if oldest is not None and tick - self.failed[oldest] > self._window * (FORGET if has_usable_dock else RETRY):
+            del self.failed[oldest]
+
     def has_stalled(self, tick: int, dock: int | None, charge: float) -> bool:
         """Update once per tick; `dock` is the one from which the robot expects power, if any."""
-        oldest = next(iter(self.failed), None)
-        if oldest is not None and tick - self.failed[oldest] > self._window * (RETRY if self.all_failed else FORGET):
-            del self.failed[oldest]
         self.full = min(max(self.full, charge), FULL)
         self._first = charge if dock is None else min(self._first, charge)
         if dock is None or charge >= self._best + RISE:

@@ -1,5 +1,6 @@
 """No battery runs empty while some dock can be reached, whatever doors and zones do."""
 
+import math
 from typing import Any
 
 import numpy as np
@@ -95,6 +96,24 @@ def test_a_robot_keeps_its_turn_instead_of_trying_the_jammed_door_again() -> Non
         errands = [simulation.step().status[0].errand for _ in range(400)]
     assert "driving to dock_0" in errands[:100]
     assert "driving to dock_0" not in errands[100:]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("door_s", "power_s", "dock"), [(30, 60, "dock_0"), (60, 30, "dock_1")])
+def test_a_robot_between_a_jammed_door_and_a_dock_without_power_uses_what_is_repaired(door_s, power_s, dock) -> None:
+    dead = [7.5, 3]
+    world = store({"low": ([6, 3], 0.25)}, [INSIDE, dead])
+    world["doors"][0]["jams"][0]["until_s"] = door_s
+    with Simulation(world, physics="kinematic") as simulation:
+        batteries, errands, before = simulation._engine.batteries, [], math.inf
+        while batteries.energy[0] <= before:
+            before, state = batteries.energy[0], simulation.step()
+            errands.append(state.status[0].errand)
+            assert not simulation.done, errands[-1]
+            if state.time < power_s and math.dist(state.positions[0, :2], dead) < 1.0:
+                batteries.energy[0] = min(batteries.energy[0], before)
+    assert errands.index("charging at dock_1") < errands.index("driving to dock_0")
+    assert errands[-1] == f"charging at {dock}"
 
 
 def test_the_reserve_covers_the_time_in_a_slow_zone() -> None:

@@ -49,6 +49,11 @@ class Faults:
         return is_any_off or not self.has_power or (self.door.is_jammed and self.door.is_told_to_open)
 
     @property
+    def is_jam_due(self) -> bool:
+        """Whether the door has jammed, or will when it next shuts."""
+        return self.door.is_jammed or (not self._has_jammed and self._engine.time >= self._plan.jam_s)
+
+    @property
     def are_over(self) -> bool:
         have_begun = self._has_jammed and self.broken and not self._coming
         return bool(have_begun) and not (self.door.is_jammed or self.is_active)

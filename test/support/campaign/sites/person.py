@@ -84,7 +84,7 @@ class Person:
             self._has_closed = self.is_aisle_closed = True
             self._order("aisle", partial(client.close_zone, self._plan.aisle))
         is_found = any(alarm.cause == "door_shut" for alarm in self._gateway.alarms)
-        end += _LONGER_S * (self._faults.door.is_jammed and not is_found)
+        end += _LONGER_S * (self._faults.is_jam_due and not is_found)
         if self.is_aisle_closed and now >= end and "aisle" not in self._orders:
             self.is_aisle_closed = False
             self._order("aisle", partial(client.reopen_zone, self._plan.aisle))
