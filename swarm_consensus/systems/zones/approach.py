@@ -100,6 +100,8 @@ class ZoneApproach:
             self._find_place(context, gated - touched, now)
         if exit_place is None and way is not None and task.behaviour == "flocking" and crossing.distance < reach:
             exit_place = way[-1]  # cohesion would keep it with those that wait
+        if exit_place is None and self.awaited is None and self.needed & traffic.avoided - traffic.permitted:
+            exit_place = crossing.points[0]  # a trip through a door that stays shut would hold up the robots behind it
         traffic.diversion = exit_place if self._place is None else self._place
         traffic.has_turn = self.awaited is None and bool(self.needed or touched & self.limited)
         traffic.barred = gated - touched - (ahead | crossing.later if self.awaited is None or follows else set())
