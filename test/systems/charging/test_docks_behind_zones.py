@@ -99,7 +99,9 @@ def test_a_robot_keeps_its_turn_instead_of_trying_the_jammed_door_again() -> Non
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("door_s", "power_s", "dock"), [(30, 60, "dock_0"), (60, 30, "dock_1")])
+@pytest.mark.parametrize(
+    ("door_s", "power_s", "dock"), [(30, 60, "dock_0"), pytest.param(60, 30, "dock_1", marks=pytest.mark.release)]
+)
 def test_a_robot_between_a_jammed_door_and_a_dock_without_power_uses_what_is_repaired(door_s, power_s, dock) -> None:
     dead = [7.5, 3]
     world = store({"low": ([6, 3], 0.25)}, [INSIDE, dead])
