@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import cmath
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -18,6 +19,7 @@ from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, teammates_of
 from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.systems.operators.public import FREE
 from swarm_consensus.systems.shared_log.public import LogStatus
@@ -25,6 +27,8 @@ from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.zones.public import LOST_HOLDER, TOO_FAST
 
 REVIEW_S = 0.25  # between two evaluations of the alarms
+_UNSEEN_S = 3.0  # for which a robot may drive on in coverage after the last status that has arrived
+_AROUND = tuple(cmath.rect(1.0, math.tau * step / 16) for step in range(16))
 
 
 class Alarm(msgspec.Struct, frozen=True):
@@ -144,6 +148,9 @@ class AlarmWatch:
         self.alarms: dict[tuple[str, str, str], Alarm] = {}
         self._scenario = scenario
         self._fleet = FleetConcerns(scenario)
+        self._access_points = access_points_of(scenario)
+        teammates = teammates_of(scenario)
+        self._unseen = 0.0 if teammates is None else _UNSEEN_S * teammates.speed  # m
         self._conditions: dict[tuple[str, str, str], _Condition] = {}
         self._heard: dict[str, float] = {}  # by robot: when it was last heard, or first expected, s
 
@@ -186,13 +193,22 @@ class AlarmWatch:
                 self._heard[name] = now
             if status is not None or name in self._fleet.gone or stages.get(robot) is ClaimStage.REVOKED:
                 continue
-            allowed = dead_spot_s(self._scenario, name, last.get(name))
+            allowed, age = dead_spot_s(self._scenario, name, last.get(name)), now - self._heard[name]
             if name not in last or (not is_any_heard and len(statuses) > 1):  # the station's own link may have failed
                 allowed = min(allowed, WAIT_S)
+            if WAIT_S <= age < allowed and self._is_far_from_dead_spots(last[name]):
+                allowed = WAIT_S
             if stages.get(robot) is ClaimStage.HELD:
                 allowed = self._scenario.control.apart_s + WAIT_S
-            if (age := now - self._heard[name]) >= max(allowed, RAISE_S):
+            if age >= max(allowed, RAISE_S):
                 yield Concern(name, "silent", "error", f"not heard for {age:.0f} s" if name in last else "never heard")
+
+    def _is_far_from_dead_spots(self, last: Status) -> bool:
+        """Return whether the world's access points cover all places to which a robot can have driven unreported."""
+        if self._access_points is None:
+            return False
+        around = [complex(*last.reference[:2]) + self._unseen * each for each in _AROUND]
+        return bool(are_covered(self._access_points, [(each.real, each.imag) for each in around]).all())
 
 
 def _alarm(concern: Concern, since: float) -> Alarm:

@@ -171,6 +171,15 @@ def test_silence_is_an_alarm_once_no_dead_spot_explains_it(last, control, after)
     assert found == ({} if after is None else {"silent a": after})
 
 
+@pytest.mark.parametrize(("position", "after"), [((2.7, 5.0), WAIT_S), ((3.0, 15.0), 450)], ids=["station", "edge"])
+def test_a_robot_that_falls_silent_far_from_any_dead_spot_is_reported_before_it_is_overdue(position, after):
+    """These are 8.4 and 13.6 m from an access point with a range of 14 m. The first robot blocks a station."""
+    watch = AlarmWatch(resolve(Options("pilot")))
+    last = status("travelling", reference=np.array([*position, 0.0]))
+    alarms = {now: watch.update({"amr_1": None if now else last, "amr_2": status()}, now) for now in range(0, 460, 5)}
+    assert min(now for now, raised in alarms.items() if raised) == after
+
+
 def test_the_alarm_of_a_robot_outlasts_its_silence_and_that_of_a_lost_holder_ends_with_its_cause():
     watch = AlarmWatch(replace_control({"separation": "scanner"}))
 
