@@ -78,6 +78,18 @@ def test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_no
     assert not paired(sim, 0) | paired(sim, 1)
 
 
+@pytest.mark.release
+def test_a_robot_stops_making_way_by_its_scanner_soon_after_the_radio_returns():
+    """The lay-by is outside the aisle, 5 m behind r1. The way there and the wait of 12 s would take over 20 s."""
+    walls = [{"polygon_m": box(-8, side * 0.7, 3, side * 6)} for side in (-1, 1)]
+    radio = {"range_m": 40, "partitions": [{"from_s": 0, "until_s": 26, "groups": [["r0"]]}]}
+    sim = Simulation(scanning([[-2, 0], [4.5, 0]], [[-2, 0], [-9, 2]], obstacles=walls, radio=radio))
+    until(sim, lambda _: paired(sim, 1))
+    assert "cannot hear" in sim.state.status[1].errand
+    until(sim, sim.state.time + 12.5)
+    assert not sim.state.status[1].errand
+
+
 def test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio(monkeypatch):
     monkeypatch.setattr(scanners.Scene, "add_to", lambda *_: None)
     radio = {"range_m": 40, "partitions": [{"from_s": 4, "until_s": 90, "groups": [["r0"]]}]}

@@ -41,8 +41,9 @@ class BackingOut:
         if not self._track or abs(here - self._track[-1]) > _SPACING:
             self._track.append(here)
         if self.goal is not None:
-            is_there = abs(here - self.goal) < _SPACING
-            self._left = (min(self._left, _WAIT_S) if is_there else self._left) - self._period
+            if abs(here - self.goal) < _SPACING:
+                self.wind_up()
+            self._left -= self._period
             self.goal = self.goal if self._left > 0.0 else None
             return
         self._jammed = self._jammed + self._period if is_blocked else 0.0
@@ -55,6 +56,10 @@ class BackingOut:
             self.goal = self._lay_by(paths)
             self._left = _LONGEST_S
             self._jammed = 0.0
+
+    def wind_up(self) -> None:
+        """End the manoeuvre after the wait in a lay-by, also if the robot does not get there."""
+        self._left = min(self._left, _WAIT_S)
 
     def _lay_by(self, paths: PathGuide) -> complex | None:
         """Return the last free place beside the track, on the right if there is a choice."""
