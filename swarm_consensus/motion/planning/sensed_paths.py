@@ -186,7 +186,9 @@ class SensedPaths:
         return [self._keys[k] for k in np.flatnonzero(inside).tolist()]
 
     def _points(self, keys: Iterable[Key]) -> Points:
-        return np.concatenate([self._stuck.points, *[self._site.obstacles[key].points for key in keys]])
+        """Paths that others have replaced do not advance, so the map may have dropped some of their tiles."""
+        obstacles = self._site.obstacles
+        return np.concatenate([self._stuck.points, *[obstacles.get(key, NOTHING).points for key in keys]])
 
     def _beside(self, route: Points, radius: float) -> Points:
         """Return the sensed obstacles within `radius`, m, of a polyline."""

@@ -68,6 +68,17 @@ def test_without_sensed_obstacles_the_shortest_path_applies() -> None:
     assert walker.think([wall], goal) == shapely.LineString(walker.paths.known.way(walker.here, goal))
 
 
+def test_paths_that_others_have_replaced_still_answer_when_an_obstacle_has_gone() -> None:
+    """Right of way finishes a decision with the paths that it began with, which no longer advance."""
+    walker, line = Walker(5.0, 5.0), np.array([[0.0, 0.0], [4.0, 0.0]])
+    walker.think([shapely.box(2.0, -0.4, 2.8, 0.4)], line[1])
+    assert not walker.paths.is_clear(line, 1.0)
+    walker.site.forget()
+    walker.site.advance(walker.site.now + PERIOD, 0.0, 0.0)
+    assert walker.paths.is_clear(line, 1.0)
+    assert not len(walker.paths.near(0.0, -1.0, 4.0, 1.0))
+
+
 @pytest.mark.slow
 def test_it_leaves_a_dead_end_that_it_sees_only_from_inside() -> None:
     trap = [shapely.box(3.0, -1.5, 3.1, 1.5), shapely.box(-1.0, 1.4, 3.0, 1.5), shapely.box(-1.0, -1.5, 3.0, -1.4)]
