@@ -68,8 +68,8 @@ def test_without_sensed_obstacles_the_shortest_path_applies() -> None:
     assert walker.think([wall], goal) == shapely.LineString(walker.paths.known.way(walker.here, goal))
 
 
-def test_paths_that_others_have_replaced_still_answer_when_an_obstacle_has_gone() -> None:
-    """Right of way finishes a decision with the paths that it began with, which no longer advance."""
+def test_replaced_paths_stay_usable_after_the_map_drops_an_obstacle() -> None:
+    """A replaced `SensedPaths` gets no calls of `advance`, but a pending decision of right of way still uses it."""
     walker, line = Walker(5.0, 5.0), np.array([[0.0, 0.0], [4.0, 0.0]])
     walker.think([shapely.box(2.0, -0.4, 2.8, 0.4)], line[1])
     assert not walker.paths.is_clear(line, 1.0)
