@@ -4,6 +4,9 @@ import numpy as np
 import pytest
 
 from swarm_consensus import Simulation
+from swarm_consensus.safety.vehicle import LEASH
+from swarm_consensus.scenario.reading.find import find_world
+from swarm_consensus.scenario.syntax.text import read
 
 AMR = {"kind": "rover", "footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "localisation_m": [0.05, 0]}
 
@@ -65,3 +68,17 @@ def test_a_rover_enters_a_corridor_without_a_stop(start):
         start, heading, station, [box(13.7, 7.5, 15, 8.5)], lambda at: at[0] > 12.5 and abs(at[1] - 8) < 0.2
     )
     assert speeds[np.hypot(*(positions - [12, 8]).T) < 2].min() > 0.1
+
+
+@pytest.mark.slow
+def test_a_rover_that_turns_round_behind_a_station_stays_within_the_leash_of_its_line():
+    world, _ = read(find_world("pilot").read_text(encoding="utf-8"), "pilot")
+    world["robots"] = [{"name": "a", "vehicle": "amr", "position_m": [33, 5]}]
+    world["tasks"] = [{"name": "trip", "stops": [{"place": "out_a"}, {"at_m": [28, 5]}]}]
+    del world["agreement"]["computers"], world["expect"]
+    aside = []
+    with Simulation(world, physics="kinematic", duration=40) as sim:
+        while (state := sim.step()).positions[0, 0] > 32.5:
+            assert not sim.done
+            aside.append(abs(state.positions[0, 1] - 5))
+    assert max(aside) < LEASH * 0.35  # the rover's tracking error bound
