@@ -69,8 +69,9 @@ class _Headway:
         )
         is_charged = self.charged == now and work.activity == "charging"  # an idle battery's voltage recovers, too
         zones = status.report_of(ZoneStatus)
-        is_free = zones is None or not zones.awaited  # a change of its waiting place is no progress
-        if has_served or is_charged or (is_free and all(math.dist(place, each) >= _STEP for each in self.anchors)):
+        if zones is not None and zones.awaited:  # a change of its waiting place is no progress, now or later
+            self.anchors = (self.anchors[0], place)
+        if has_served or is_charged or all(math.dist(place, each) >= _STEP for each in self.anchors):
             self.anchors = (place,) if has_served or is_charged else (self.anchors[-1], place)
             self.stood = 0.0
             self.advanced = now

@@ -143,6 +143,13 @@ def test_moving_about_in_front_of_a_zone_is_a_standstill():
     }
 
 
+def test_the_way_to_a_waiting_place_is_no_progress_when_the_robot_briefly_tries_another_route():
+    def fleet(now):
+        return [status("travelling", min(now / 5, 4), {} if 30 <= now < 35 else {"awaited": "gate"})]
+
+    assert first_alarms(fleet, 70) == {"standstill a": WAIT_S}
+
+
 def test_waiting_for_a_dock_is_no_alarm_while_another_robot_charges():
     def fleet(now):
         return [status("charging", charge=0.3), status("charging", charge=0.2 + min(now, 900) / 5000)]
