@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import cmath
-import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
@@ -13,22 +11,19 @@ import msgspec
 
 from swarm_consensus.ground_station.client.concerns import JOIN_S, RAISE_S, SETTLE_S, Concern, robot_concerns
 from swarm_consensus.ground_station.client.shut_doors import ShutDoors
+from swarm_consensus.ground_station.client.silence import SilenceRule
 from swarm_consensus.ground_station.client.standstill import WAIT_S, StandstillWatch
 from swarm_consensus.ground_station.client.zones import ZoneState, zone_states
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, teammates_of
-from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.systems.operators.public import FREE
 from swarm_consensus.systems.shared_log.public import LogStatus
 from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.zones.public import LOST_HOLDER, TOO_FAST
 
 REVIEW_S = 0.25  # between two evaluations of the alarms
-_UNSEEN_S = 3.0  # for which a robot may drive on in coverage after the last status that has arrived
-_AROUND = tuple(cmath.rect(1.0, math.tau * step / 16) for step in range(16))
 
 
 class Alarm(msgspec.Struct, frozen=True):
@@ -114,15 +109,6 @@ def _doubt_concerns(heard: Mapping[str, Status]) -> Iterator[Concern]:
             yield Concern(absent, "awaited", "warning", f"{text} --to {absent} again", affects=tuple(waiting))
 
 
-def dead_spot_s(scenario: Scenario, name: str, last: Status | None) -> float:
-    """Return for how long a robot with this `last` status may be at work without radio contact, s."""
-    if scenario.control.separation != "scanner" or name in (scenario.mission.base, *computer_names(scenario)):
-        return 0.0
-    work = None if last is None else last.report_of(TaskStatus)
-    is_parked = last is not None and work is not None and work.activity == "idle" and not last.desired.any()
-    return min(scenario.control.unheard_s, WAIT_S if is_parked else math.inf)
-
-
 @dataclass(slots=True)
 class _Condition:
     """Times are in s."""
@@ -148,9 +134,7 @@ class AlarmWatch:
         self.alarms: dict[tuple[str, str, str], Alarm] = {}
         self._scenario = scenario
         self._fleet = FleetConcerns(scenario)
-        self._access_points = access_points_of(scenario)
-        teammates = teammates_of(scenario)
-        self._unseen = 0.0 if teammates is None else _UNSEEN_S * teammates.speed  # m
+        self._silence = SilenceRule(scenario)
         self._conditions: dict[tuple[str, str, str], _Condition] = {}
         self._heard: dict[str, float] = {}  # by robot: when it was last heard, or first expected, s
 
@@ -193,22 +177,13 @@ class AlarmWatch:
                 self._heard[name] = now
             if status is not None or name in self._fleet.gone or stages.get(robot) is ClaimStage.REVOKED:
                 continue
-            allowed, age = dead_spot_s(self._scenario, name, last.get(name)), now - self._heard[name]
+            allowed, age = self._silence.allowed_s(name, last.get(name)), now - self._heard[name]
             if name not in last or (not is_any_heard and len(statuses) > 1):  # the station's own link may have failed
                 allowed = min(allowed, WAIT_S)
-            if WAIT_S <= age < allowed and self._is_far_from_dead_spots(last[name]):
-                allowed = WAIT_S
             if stages.get(robot) is ClaimStage.HELD:
                 allowed = self._scenario.control.apart_s + WAIT_S
             if age >= max(allowed, RAISE_S):
                 yield Concern(name, "silent", "error", f"not heard for {age:.0f} s" if name in last else "never heard")
-
-    def _is_far_from_dead_spots(self, last: Status) -> bool:
-        """Return whether the world's access points cover all places to which a robot can have driven unreported."""
-        if self._access_points is None:
-            return False
-        around = [complex(*last.reference[:2]) + self._unseen * each for each in _AROUND]
-        return bool(are_covered(self._access_points, [(each.real, each.imag) for each in around]).all())
 
 
 def _alarm(concern: Concern, since: float) -> Alarm:

@@ -11,7 +11,7 @@ import numpy as np
 
 from swarm_consensus.evaluation.ground_map import map_of
 from swarm_consensus.graph import components
-from swarm_consensus.ground_station.client.alarms import dead_spot_s
+from swarm_consensus.ground_station.client.silence import SilenceRule
 from swarm_consensus.ground_station.console.territories import TerritoryHolder, newest_claims
 from swarm_consensus.ground_station.relay.packets import period_of
 from swarm_consensus.network.frame import FARTHEST, Frame, pack_ids, unpack_ids
@@ -39,7 +39,7 @@ class SwarmPicture:
         self.frames: dict[int, Frame] = {}  # the latest of each robot
         self._rate, self.mission = scenario.control.rate_hz, scenario.mission
         self.control = scenario.control
-        self._scenario = scenario
+        self._silence = SilenceRule(scenario)
         self.computers = {index for index, each in enumerate(robots) if each.is_computer}  # they have no position
         self._tick, self._tick_at = 0, 0.0  # of the frame that arrived last, and its arrival, s
         self._territories: dict[int, Territory] = {}  # the newest of each robot; a report has only a few
@@ -59,7 +59,7 @@ class SwarmPicture:
     def in_dead_spots(self, now: float) -> list[int]:
         """Return the robots that are not heard, but may still be at work, because scanners keep them apart."""
         silent = [(robot, name) for robot, name in enumerate(self.names) if not self.is_heard(robot, now)]
-        limits = {robot: dead_spot_s(self._scenario, name, self.status.get(robot)) for robot, name in silent}
+        limits = {robot: self._silence.allowed_s(name, self.status.get(robot)) for robot, name in silent}
         return [robot for robot, limit in limits.items() if self.age(robot, now) < limit]
 
     def grow(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:

@@ -14,7 +14,7 @@ import pytest
 from office_site import delivery, office_site
 
 import swarm_consensus as sc
-from swarm_consensus.ground_station.client.alarms import dead_spot_s
+from swarm_consensus.ground_station.client.silence import SilenceRule
 from swarm_consensus.ground_station.console.picture import SwarmPicture
 from swarm_consensus.ground_station.gateway.forms import robot_states
 from swarm_consensus.ground_station.gateway.simulated import SimulatedSwarm
@@ -208,9 +208,8 @@ def test_the_gateway_hears_the_computer_and_the_console_does_not_draw_it() -> No
         assert tasks.result() == []
         state = robot_states(client)[OFFICE]
     assert (state.heard, state.in_service, state.position_m, state.status) == (True, False, [], "running as a computer")
-    assert (
-        dead_spot_s(parse_values(office_site(vehicles=LIDAR, control={"separation": "scanner"})), "office", None) == 0
-    )
+    with_dead_spots = parse_values(office_site(vehicles=LIDAR, control={"separation": "scanner"}))
+    assert SilenceRule(with_dead_spots).allowed_s("office", None) == 0
     plain = started()
     plain.step()
     picture = SwarmPicture(scenario, placed_roster(scenario))
