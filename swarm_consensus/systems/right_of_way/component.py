@@ -97,8 +97,8 @@ class RightOfWay(SystemComponent):
     def grow(self) -> None:
         config = self._robot.config
         me = config.roster[self._index]
-        swing = _SWING * widest_offset(config.vehicle, me.speed)
-        self._margins: list[float] = [_margin(me, peer, config.period) + swing for peer in config.roster]
+        self._swing: float = _SWING * widest_offset(config.vehicle, me.speed)
+        self._margins: list[float] = [_margin(me, peer, config.period) for peer in config.roster]
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == TOPIC:
@@ -392,6 +392,7 @@ class RightOfWay(SystemComponent):
         neighbours = context.neighbours
         places, found = neighbours.places, []
         here, stands = context.here.numbers, math.hypot(context.moves[0], context.moves[1]) < SLOW
+        swing = self._swing_at(here[0], here[1])
         for robot in neighbours.placed:
             x, y, apart = places.x[robot], places.y[robot], neighbours.margins.apart[robot]
             if robot in neighbours.lost:
@@ -402,13 +403,18 @@ class RightOfWay(SystemComponent):
                 found.append(Other.fixed(robot, x, y, apart))
                 continue
             u, v, _ = neighbours.velocity(robot)
-            margin = self._margins[robot]
+            margin = self._margins[robot] + swing
             if stands:  # a robot that is near already need not make room for one that only leaves
                 margin = min(margin, max(math.hypot(x - here[0], y - here[1]) - apart - MARGIN, MARGIN))
             found.append(Other(robot, x, y, apart, margin, plans.get(robot), math.hypot(u, v) < SLOW))
         for disc in self._robot.components.closed():
             found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))
         return found
+
+    def _swing_at(self, x: float, y: float) -> float:
+        """Return a fast rover's further margin at a position, m. In a corridor it would close the passing places."""
+        passing = self._apart + self._margins[self._index] + self._swing
+        return self._swing if self._swing and self._planner.known.tiles.has_room(x, y, passing) else 0.0
 
     def _free_level(
         self, context: TickContext, altitude: float, blocker: int, plans: dict[int, MotionPlan]

@@ -75,6 +75,7 @@ class RoadmapTiles:
         self.free = free
         self.cell = cell
         self._tiles: dict[int, RoadmapTile] = {}
+        self._room: dict[tuple[int, int, float], bool] = {}
         self._rings: shapely.STRtree | None = None
         if shapely.get_num_coordinates(free) >= _CLIPPED:
             rings, self._parts = shapely.get_rings(shapely.get_parts(free), return_index=True)
@@ -88,6 +89,14 @@ class RoadmapTiles:
             tile = self._tiles[key] = RoadmapTile()
             tile.steps = self._build(tile, column - column % TILE, row - row % TILE)
         return tile
+
+    def has_room(self, x: float, y: float, width: float) -> bool:
+        """Return whether the free space is `width` wide anywhere within about that distance of a position; all in m."""
+        column, row = round(x / width), round(y / width)
+        if (column, row, width) not in self._room:
+            near = self._within(shapely.box(*[width * k for k in (column - 2, row - 2, column + 2, row + 2)]))
+            self._room[column, row, width] = not near.buffer(-0.5 * width, quad_segs=2).is_empty
+        return self._room[column, row, width]
 
     def _within(self, box: shapely.Polygon) -> shapely.Geometry:
         """Return the free space in a box. An exact intersection with a whole map would take several ticks."""
