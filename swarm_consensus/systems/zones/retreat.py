@@ -19,6 +19,7 @@ from swarm_consensus.utilities.arrays import Array, length
 _DEADLOCKED_S: Final = 4.0  # in a circular wait for leases
 _BLOCKED_S: Final = 15.0  # without progress, as when a robot that waits for the zone has no room to make way
 _THERE: Final = 0.4  # m
+_RESTS: Final = 0.1  # m/s, below which a robot near its parking place has arrived
 _NOBODY: Final = np.zeros((0, 2))
 
 
@@ -42,6 +43,8 @@ class ZoneRetreat:
         self._met = -math.inf  # last tick at which it shut another robot in
         self._parked_at: Array | None = None  # (2,) m, the place that it has left for others
         self._vacated: frozenset[int] = frozenset()  # the zones of that place
+        self._last_left = np.full(2, np.inf)  # m, that place, also after it has returned
+        self._stays_out = False  # it has left that place twice; two idle robots could displace each other for ever
         self.is_active = False
         self.stands_aside = False  # it rests outside until they have passed, since it would queue in their way
 
@@ -66,7 +69,7 @@ class ZoneRetreat:
         self._watch.elapse(self._period)
         self._watch.approach(-remaining if self.is_active else remaining, context.here.numbers)
         self._deadlocked += self._period * (bool(occupied) and leases.is_deadlocked)
-        makes_room = is_awaited and not self.is_active and self._is_idle(way, remaining)
+        makes_room = is_awaited and not self.is_active and self._is_idle(context, way, remaining)
         if makes_room and way is not None:
             self._vacate(here, way[-1], occupied, apart)
         must_leave = self._deadlocked > _DEADLOCKED_S or makes_room
@@ -93,16 +96,17 @@ class ZoneRetreat:
 
     def _vacate(self, here: Array, parked_at: Array, occupied: set[int], apart: float) -> None:
         """A parked robot goes on to where it leaves the exit free."""
-        self._parked_at = parked_at.copy()
+        self._stays_out = math.dist(parked_at, self._last_left) < _THERE
+        self._parked_at = self._last_left = parked_at.copy()
         self._vacated = frozenset(occupied)
         way_out, guide = self._exit(here), self._robot.planner.guidance
         self._before = place_to_wait(self._layout, self._vacated, way_out, way_out, _NOBODY, apart, guide, False)
 
     def _is_still_needed(self, way: Array | None) -> bool:
-        """Return whether others use the zones in which the robot was parked, and it has got no other goal since."""
+        """Return whether others need the zones in which the robot was parked, and it has got no other goal since."""
         assert self._parked_at is not None
         has_work = way is not None and math.dist(way[-1], self._parked_at) > _THERE
-        return not has_work and any(map(self._access.leases.rivals, self._vacated))
+        return not has_work and (self._stays_out or any(map(self._access.leases.rivals, self._vacated)))
 
     def _shuts_in(self, context: TickContext) -> bool:
         """Return whether this robot is between another and a zone that it has come through, as in a dead end."""
@@ -115,9 +119,9 @@ class ZoneRetreat:
                     self._met = context.tick
         return context.tick - self._met < _DEADLOCKED_S * self._robot.config.rate  # the other may be queueing anew
 
-    def _is_idle(self, way: Array | None, remaining: float) -> bool:
-        task = self._robot.active_orders.task
-        is_parked = way is None or (task.behaviour == "tasks" and remaining < _THERE)
+    def _is_idle(self, context: TickContext, way: Array | None, remaining: float) -> bool:
+        task, rests = self._robot.active_orders.task, math.hypot(*context.moves) < _RESTS
+        is_parked = way is None or (task.behaviour == "tasks" and remaining < _THERE and rests)
         return is_parked and task.stay is None and self._robot.intents.winner.dock_target() is None
 
     def _exit(self, here: Array) -> Array:

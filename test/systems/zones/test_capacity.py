@@ -171,3 +171,7 @@ def test_a_parked_robot_stays_out_of_its_zone_until_the_other_has_passed() -> No
         assert report(sim, 0).held
         sim.step()
     until(sim, lambda state: state.positions[1, 1] < -2.8)
+    until(sim, lambda state: state.positions[0, 0] < 2.3)  # r0 goes home, through the zone again
+    rest = sim.state.positions.copy()
+    until(sim, sim.state.time + 15.0)
+    assert abs(sim.state.positions - rest).max() < 0.5
