@@ -29,10 +29,12 @@ def main() -> None:
         verdict = sim.verdict()
     totals = totals_of(verdict.metrics["time_account_s"])
     at_work = {use: time for use, time in totals.items() if use not in ("idle", "off", "charging") and time >= 0.5}
-    for use, time in at_work.items():
-        row = {"Use": use, "Seconds": round(time), "Share of the time at work": f"{time / sum(at_work.values()):.0%}"}
-        print(row)
-        store(row)
+    rows = [
+        {"Use": use, "Seconds": round(time), "Share of the time at work": f"{time / sum(at_work.values()):.0%}"}
+        for use, time in at_work.items()
+    ]
+    print(*rows, sep="\n")
+    store(*rows)
     sys.exit(not all(each.held for each in verdict.expectations))
 
 
