@@ -42,7 +42,7 @@ class BackingOut:
             self._track.append(here)
         if self.goal is not None:
             if abs(here - self.goal) < _SPACING:
-                self.wind_up()
+                self.end_after_wait()
             self._left -= self._period
             self.goal = self.goal if self._left > 0.0 else None
             return
@@ -57,7 +57,7 @@ class BackingOut:
             self._left = _LONGEST_S
             self._jammed = 0.0
 
-    def wind_up(self) -> None:
+    def end_after_wait(self) -> None:
         """End the manoeuvre after the wait in a lay-by, also if the robot does not get there."""
         self._left = min(self._left, _WAIT_S)
 

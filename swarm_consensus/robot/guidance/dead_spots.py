@@ -71,7 +71,7 @@ class DeadSpotPilot:
             self._sought = self._place_of_contact(context.reference)
         (x, y, z), is_blocked = context.here.numbers, self._progress.report()[0] is Reason.BLOCKED
         if self._rule.pace == math.inf:  # the radio keeps it apart from all near robots, so right of way can take over
-            self._backing.wind_up()
+            self._backing.end_after_wait()
         self._backing.update(complex(x, y), is_blocked, self._rule.nearest, self._planner.guidance)
         lay_by = self._backing.goal
         self._goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))

@@ -46,7 +46,7 @@ class DifferentialDrive:
         self._yaw_rate: float = model.yaw_rate
         self._lag: float = model.lag
         self._braking: float = model.braking
-        self._trails: bool = model.trails
+        self._rolls_on: bool = model.stopping(model.speed) > model.reach
         self._yaw_braking: float = model.braking / model.radius  # rad/s^2, if the rim brakes as the vehicle does
 
     def admitted(
@@ -70,10 +70,10 @@ class DifferentialDrive:
     def reversing_speed(self, bound: float) -> float:
         """Return the speed, m/s, at which the vehicle may reverse under a tracking error `bound`, m.
 
-        At a speed v and the yaw rate w, the first half of its turn takes it v / 2w aside. Without inertia, `admitted`
-        stops it at the leash. With inertia it would roll on in an arc, which its stopping point does not predict.
+        At a speed v and the yaw rate w, the first half of its turn takes it v / 2w aside. `admitted` stops it at the
+        leash, but one with a long stopping distance would roll on in an arc, which its stopping point does not predict.
         """
-        return 2.0 * _LEASH * bound * self._yaw_rate if self._trails else math.inf
+        return 2.0 * _LEASH * bound * self._yaw_rate if self._rolls_on else math.inf
 
     def turn(
         self,
@@ -428,7 +428,7 @@ def speed_share(
             cosine * y - sine * x, left, bound, period, forward < 0.0, reached * max(forward, 0.0)
         )
         if forward < 0.0:
-            share = min(share, traits.drive.reversing_speed(bound) / math.sqrt(u * u + v * v))
+            share = min(share, traits.drive.reversing_speed(bound) / max(math.sqrt(u * u + v * v), 1e-9))
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
     return share
