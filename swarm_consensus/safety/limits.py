@@ -40,6 +40,11 @@ class Limit(msgspec.Struct, frozen=True):
     robot: int | None = None  # index of the other robot
     name: str = ""  # display name of a wall or dock: "obstacle 1", "dock west"
 
+    @property
+    def is_link(self) -> bool:
+        """Whether the constraint keeps a link, by its length or its line of sight."""
+        return self.kind in ("link", "sight")
+
     def text(self, names: Sequence[str]) -> str:
         """Format the label, given the robots' names: "link rover_2", "obstacle 1", "fence"."""
         return self.name or self.kind if self.robot is None else f"{self.kind} {names[self.robot]}"

@@ -53,8 +53,11 @@ class Docking:
     def is_done(self) -> bool:
         return self._stopping is not None and self._stopping.is_done
 
-    def step(self, pose: VehiclePose, setpoint: Array, is_inside: bool) -> Override:
-        """Advance by one tick, and return how to move. `is_inside`: the shield has admitted it to the corridor."""
+    def step(self, pose: VehiclePose, setpoint: Array, is_inside: bool, is_tied: bool) -> Override:
+        """Advance by one tick, and return how to move. `is_inside`: the shield has admitted it to the corridor.
+
+        A rover that `is_tied` by a link keeps pulling, since another attempt would end at the same place.
+        """
         corridor, stopping = self._corridor, self._stopping
         self.awaits_controller = False
         ahead, left = corridor.coordinates(pose.position[0], pose.position[1])
@@ -63,6 +66,8 @@ class Docking:
             self._stopping = None
             self._backs_out = False
             return self._line_up(pose, ahead + corridor.length, left)
+        if is_tied:
+            self._watch.restart()
         if self._backs_out:
             return leaving(self._config, corridor, pose)
         if self._destination.is_controlled and stopping is None and ahead > _HANDOVER - corridor.length:

@@ -190,7 +190,7 @@ class ExcursionControl:
 
     def _watch_links(self, now: TickContext, goal: tuple[float, float] | None) -> None:
         """Note whether links leave the robot less than a third of its speed towards a goal, m."""
-        is_tied = any(limit.kind in ("link", "sight") for limit in now.active)
+        is_tied = any(limit.is_link for limit in now.active)
         if goal is None or (self._watched is None and not is_tied):
             self._watched = None
             self._excursion.is_held_back = False
@@ -200,6 +200,7 @@ class ExcursionControl:
         if now.tick - since >= _HELD_S * self._rate:
             left = self._sortie.way_to(now.reference, goal)
             is_slow = distance - left < min(self._speed * _HELD_S, left) / 3.0 and left > 1.0
+            is_slow = is_slow or now.corridor is not None  # the goal of a rover that docks is the entrance behind it
             self._excursion.is_held_back = is_slow and 4 * tied > now.tick - since
             self._watched = (now.tick, left, 0) if tied else None
 

@@ -277,7 +277,8 @@ class Trip:
             positioning = Positioning(config, destination.within, destination.heading, destination.within_angle)
         self._positioning = positioning
         if isinstance(positioning, Docking):
-            return positioning.step(pose, situation.position, context.corridor is not None)
+            is_tied = any(limit.is_link for limit in context.active)
+            return positioning.step(pose, situation.position, context.corridor is not None, is_tied)
         target = situation.position.copy()
         target[: self._dims] = self.target[: self._dims]
         return positioning.step(pose, situation.position, target)

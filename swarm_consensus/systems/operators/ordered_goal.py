@@ -153,7 +153,7 @@ class OrderedGoal:
             is_there = trip.outcome is TripOutcome.ARRIVED if trip.destination.has_pose else trip.passes
             self._has_arrived = is_there or self._settled
             return
-        is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)
+        is_held = any(limit.is_link and limit.robot in self._ahead for limit in context.active)
         is_passed = trip.passes or self._is_crowded(context, trip.target, 1.0 if at_rest else DENSE)
         if is_passed or (is_held and trip.watch.idle >= HELD_S):
             del self._points[0]

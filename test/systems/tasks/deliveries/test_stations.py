@@ -10,6 +10,7 @@ import pytest
 import yaml
 from experiments.conveyors import conveyor_world
 from experiments.docking import STATION, VEHICLES, arrival_of, dock, station_world
+from two_halls import OPERATED
 
 from swarm_consensus import InputError, Simulation
 from swarm_consensus.cli import main
@@ -48,6 +49,24 @@ def test_a_rover_with_a_scanner_docks_and_leaves(field_of_view):
     arrival, _, held = dock(world, "kinematic")
     assert abs(arrival.distance - 0.08) < 0.03
     assert held
+
+
+@pytest.mark.slow
+def test_a_rover_whose_link_ends_in_the_corridor_takes_a_territory_and_docks():
+    """Its teammate is halted, and the link lets it get halfway in."""
+    world = station_world("jackal", 0, approach_m=1.4) | OPERATED
+    world["robots"] = [
+        {"name": "bot", "vehicle": "mine", "position_m": [0, -3]},
+        {"name": "post", "vehicle": "mine", "position_m": [0, -9]},
+    ]
+    world |= {
+        "bounds_m": [[-4, -10], [4, 4]],
+        "radio": {"range_m": 9},
+        "control": {"apart_s": 60},
+        "commands": [{"at_s": 0, "operator": "ada", "order": "halt", "to": ["post"], "heard_by": ["post"]}],
+        "duration_s": 45,
+    }
+    assert_docked(dock(world, "kinematic", leaves=False)[0])
 
 
 def test_a_rover_that_restarts_in_the_corridor_goes_on():
