@@ -49,6 +49,7 @@ THERE = 0.3  # m from a slot at which a robot requests the next dock of its tour
 WIDTH = 0.6  # m beyond the separation distance within which a waiting robot yields
 TOPIC = "dock"  # of the note that presents a fencing token to a dock
 MEASURES_S = 0.3  # between two measurements of ways among zones
+ROOM = 1.0  # m of free floor that an exit should have beyond the wall clearance
 EXITS = 16  # candidate directions for leaving a dock
 _encoder = msgspec.msgpack.Encoder()
 
@@ -503,27 +504,32 @@ class ChargingPlanner:
         )
 
     def _exit(self, dock: int, place: Array, neighbours: Neighbours) -> Array:
-        """Return the nearest exit point of a dock that is not known to be occupied."""
-        exits = self._exits[dock]
+        """Return the nearest exit point of a dock that has room, and is not known to be occupied."""
+        exits, lack = self._exits[dock]
         others = neighbours.positions(neighbours.living.tolist())[:, :2]
-        cost = np.sqrt(((exits - place) ** 2).sum(axis=1))
+        cost = np.sqrt(((exits - place) ** 2).sum(axis=1)) + lack
         if len(others):
             gap = np.sqrt(((exits[:, None] - others[None]) ** 2).sum(axis=2)).min(axis=1)
             cost = cost + 4.0 * np.maximum(float(neighbours.separation.max()) + SLACK - gap, 0.0)
         return np.asarray(exits[cost.argmin()])
 
-    def _find_exits(self, middle: Array, keep: float, fence: Array) -> Array:
-        """Return the points around a dock that are clear of walls, or all candidates if none is, (k, 2) m."""
+    def _find_exits(self, middle: Array, keep: float, fence: Array) -> tuple[Array, Array]:
+        """Return the points around a dock that are clear of walls, or all if none is, (k, 2) m, and the room they lack.
+
+        Between a wall and the closed dock, one other robot is enough to shut this one in.
+        """
         angle = 2.0 * pi * np.arange(EXITS) / EXITS
         found = middle + (keep + AWAY) * np.stack((np.cos(angle), np.sin(angle)), axis=1)
         config = self._config
         margin = config.roster[config.index].radius + config.roster[config.index].reach
-        free = np.ones(EXITS, dtype=bool)
+        points, room = shapely.points(found), np.full(EXITS, inf)  # m to the nearest wall
         if len(fence):
-            free &= shapely.contains_xy(shapely.Polygon(fence).buffer(-margin), *found.T)
+            area = shapely.Polygon(fence)
+            room = shapely.distance(area.boundary, points) * shapely.contains(area, points)
         for prism in config.obstacles:
-            free &= ~shapely.contains_xy(shapely.Polygon(prism.polygon).buffer(margin), *found.T)
-        return found[free] if free.any() else found
+            room = np.minimum(room, shapely.distance(shapely.Polygon(prism.polygon), points))
+        free = room > margin if (room > margin).any() else np.ones(EXITS, dtype=bool)
+        return found[free], np.maximum(margin + ROOM - room[free], 0.0)
 
 
 def packed_token(token: Token) -> bytes:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
+from types import SimpleNamespace
 from typing import Any
 
+import numpy as np
 import pytest
 
 import swarm_consensus as sc
@@ -85,6 +87,15 @@ def test_slow_charge_on_a_coarse_gauge_is_no_stall(step: float, power: float) ->
     gauge = [step * ((0.2 + power * second / 3600) // step) for second in range(1, 2000)]
     assert not any(monitor.has_stalled(second, 0, charge) for second, charge in enumerate(gauge, start=1))
     assert monitor.has_stalled(2000 + 360, 0, gauge[-1])
+
+
+def test_robot_does_not_leave_a_dock_into_the_gap_beside_a_wall() -> None:
+    planner = Yard("claims", [1.0]).parts[0].charging
+    wall = planner.keep[0] + 1.0  # m north of the dock; the exit before it is free
+    planner.keep_to(np.array([[-5, -4], [7, -4], [7, wall], [-5, wall]]))
+    nobody: Any = SimpleNamespace(living=np.zeros(0), positions=lambda _: np.zeros((0, 3)))
+    assert planner._exits[0][0][:, 1].max() > planner.keep[0]
+    assert planner._exit(0, np.array([0.0, 0.05]), nobody)[1] < planner.keep[0]
 
 
 @pytest.mark.release
