@@ -36,6 +36,11 @@ class TeammateModel:
     passages: tuple[shapely.Geometry, ...] = ()  # the mapped bands in which rectangles pass and their circles do not
     promise: float = 0.0  # s for which a promised area lasts at most; 0 if robots promise none
 
+    @property
+    def hidden(self) -> float:
+        """How far a teammate's body may extend beyond what a scan shows of it, m."""
+        return max(shape.radius - shape.solid for shape in self.shapes)
+
 
 def section(radius: float, rise: float) -> float:
     """Return the radius of a sphere in a plane at a distance from its centre, m."""

@@ -53,6 +53,20 @@ def test_a_robot_in_contact_passes_a_door_as_fast_as_with_the_radio_alone():
     assert time_to_arrive(scanning(*route, obstacles=DOOR, radio=SILENT)) > by_radio + 1.0
 
 
+def test_a_door_does_not_shut_so_close_behind_a_rectangle_that_its_leaf_may_be_a_teammate():
+    """The scanner's seam is at the rear, and cuts the leaf into two runs that are each as short as a robot."""
+    scanner = {"beams": 180, "range_m": 5, "rate_hz": 5, "thinnest_m": 0.2}
+    cart = {"kind": "rover", "footprint_m": [0.89, 0.58], "localisation_m": [0.03, 0], "speed_m_s": 0.2}
+    world = scanning([[-1.5, 0], [9, 4]], [[2, 0]], faults=[{"robot": "r1", "crash_s": 0}]) | {
+        "vehicles": {"cart": cart | {"scanner": scanner}},
+        "obstacles": [{"polygon_m": box(-0.1, side * 0.85, 0.1, side * 6)} for side in (-1, 1)],
+        "zones": [{"name": "door", "polygon_m": box(-0.1, -0.85, 0.1, 0.85), "door": True}],
+        "doors": [{"zone": "door", "opens_s": 0.3}],
+        "agreement": {"voters": ["r0"]},
+    }
+    assert time_to_arrive(world) < 45.0  # 3.5 m take 18 s at full speed
+
+
 @pytest.mark.parametrize("fault", ["mute_s", "deaf_s"])
 def test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired(fault):
     sim = Simulation(scanning([[0, 0], [2, 0]], faults=[{"robot": "r0", fault: 1, "until_s": 5}]))
@@ -124,7 +138,9 @@ def test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly(
 
 
 def test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expired_and_then_returns():
-    world = with_base([-4, 0], faults=[{"robot": "r0", "crash_s": 8, "restart_s": 8.5}], **OPERATED)
+    """It stands for as long as `unheard_s`, so that time must not count."""
+    faults = [{"robot": "r0", "crash_s": 8, "restart_s": 8.5}]
+    world = with_base([-4, 0], control={"unheard_s": 10}, faults=faults, **OPERATED)
     world["robots"].append({"name": "r1", "vehicle": "cart", "position_m": [-9, -2]})  # which may rely on them
     world["mission"]["goals_m"]["r1"] = [-9, -2]
     sim = Simulation(world)

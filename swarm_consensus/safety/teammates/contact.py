@@ -24,13 +24,15 @@ class ContactWatch:
         self._config = config
         self._model = model
         self._last: int | None = None  # tick of the last contact
+        self._released: int | None = None  # first tick since the node's start at which the robot need not stand
         text = f"stopped: out of radio contact for {model.unheard:g} s (control.unheard_s); fetch it with a joystick"
         self._overdue = Hold(Reason.OUT_OF_CONTACT, text)
         self.is_in_contact = False
         self.must_return = False
         self.hold: Hold | None = None
 
-    def update(self, liveness: Liveness) -> None:
+    def update(self, liveness: Liveness, must_stand: bool) -> None:
+        """The time for which a robot `must_stand` after its start does not count, or none might be left to return."""
         config, model, tick = self._config, self._model, liveness.tick
         heard = bits_from(liveness.lease.last, max(tick - 2 * config.max_age, 0))
         if model.base is not None:
@@ -41,6 +43,9 @@ class ContactWatch:
             self.is_in_contact = not config.computers and liveness.is_quorum(heard)
         if self.is_in_contact:
             self._last = tick
-        unheard = int(tick - (liveness.boot if self._last is None else self._last)) * config.period
+        if self._released is None and not must_stand:
+            self._released = tick
+        since = self._released if self._last is None else self._last
+        unheard = 0.0 if since is None else int(tick - since) * config.period
         self.must_return = unheard >= model.unheard / 3.0 or (self._last is None and config.restarted)
         self.hold = self._overdue if unheard >= model.unheard else None

@@ -112,10 +112,10 @@ class TeammateRule:
         self._has_joystick = has_joystick
         self.path.observe(tick * config.period, speed)
         self._note_scans(tick * config.period)
-        self.contact.update(peers.liveness)
         is_new_here = self._arrival.update(peers, is_admitted)
         pairing.areas.update(peers.here, may_promise=not is_new_here and peers.is_at_state(config.index))
         self._is_waiting = is_new_here or pairing.areas.is_broken(peers.here)
+        self.contact.update(peers.liveness, self._is_waiting)
 
     def update(self, peers: PeerTable, is_located: bool, creeps: bool, off_floor: float) -> None:
         """Set the limits.
@@ -167,7 +167,7 @@ class TeammateRule:
             gap, direction, _ = self.nearest
             into.add(math.cos(direction), math.sin(direction), 0.0, 0.0, gain * max(gap - _STANDOFF, 0.0), TEAMMATES)
         roster, here = self._config.roster, complex(peers.here.x, peers.here.y)
-        hidden = max(shape.radius - shape.solid for shape in self._model.shapes)
+        hidden = self._model.hidden
         for robot in peers.silent.departed:
             place = peers.liveness.parked_at(robot)
             if place is None or place == here:

@@ -30,6 +30,7 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
 from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
 from swarm_consensus.systems.zones.coverage import ZoneCoverage
+from swarm_consensus.systems.zones.door_berth import DoorBerth
 from swarm_consensus.systems.zones.doors import ACTION, RESULT, TOPIC, DoorResult
 from swarm_consensus.systems.zones.leases import ZONES, ZoneLeases
 from swarm_consensus.systems.zones.status import ZoneStatus
@@ -68,6 +69,7 @@ class ZonesComponent(SystemComponent):
             self.access = ZoneAccess(robot, leases)
         self._coverage = None if self.access is None else ZoneCoverage(config, self.access)
         self._approach = ZoneApproach(robot, self._traffic, self.access)
+        self._berth = DoorBerth(config, self._traffic.layout)
         self._every = max(round(EVERY_S * config.rate), 1)
         self._tick = 0
         self._route: Array | None = None  # (k, 2) m, the path or the target of the source that last yielded to traffic
@@ -106,9 +108,8 @@ class ZonesComponent(SystemComponent):
             pushed = self._pushes(context) | coverage.sought
             reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}
-            access.update(
-                context, rule.touched & approach.limited | {*coverage.kept}, approach.needed | pushed, near | pushed
-            )
+            kept = rule.touched & approach.limited | {*coverage.kept} | self._berth.kept(context, access, rule.touched)
+            access.update(context, kept, approach.needed | pushed, near | pushed)
             rule.permitted = access.permitted
             self._traffic.permitted = access.permitted
         awaited = self._door_ahead() if approach.awaited is None else approach.awaited
@@ -153,8 +154,9 @@ class ZonesComponent(SystemComponent):
         """Return the door for which the robot waits, or None."""
         if self._rule.must_stand:
             return min(zone for zone in self._rule.touched - self._rule.permitted if self._zones[zone].door)
+        near = _AT_DOOR + self._berth.braking
         for zone, distance in self._approach.crossing.distances.items():
-            if distance <= _AT_DOOR and self._zones[zone].door and zone not in self._rule.permitted:
+            if distance <= near and self._zones[zone].door and zone not in self._rule.permitted:
                 return zone
         return None
 
