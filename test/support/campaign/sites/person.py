@@ -80,16 +80,16 @@ class Person:
         self._give_words()
 
     def _keep_aisle_clear(self, now: float) -> None:
-        """If no robot tries the jammed door because the aisle is the shorter way, the aisle is closed once more."""
+        """If no robot finds the door jammed because the aisle is the shorter way, the aisle is closed once more."""
         client, faults = self._gateway.client, self._faults
-        is_avoided = faults.door.is_jammed and not faults.was_door_tried and now > self._plan.jam_s + _LONGER_S
+        is_found = any(alarm.cause == "door_shut" for alarm in self._gateway.alarms)
+        is_avoided = faults.door.is_jammed and not is_found and now > self._plan.jam_s + _LONGER_S
         if is_avoided and self.is_done and self._plan.shift_s is None:  # in a shift, an order needs the door in time
             self._closed_s, self._has_closed = (now, now), False
         begin, end = self._closed_s
         if not self._has_closed and now >= begin:
             self._has_closed = self.is_aisle_closed = True
             self._order("aisle", partial(client.close_zone, self._plan.aisle))
-        is_found = any(alarm.cause == "door_shut" for alarm in self._gateway.alarms)
         end += _LONGER_S * (faults.is_jam_due and not is_found)
         if self.is_aisle_closed and now >= end and "aisle" not in self._orders:
             self.is_aisle_closed = False
