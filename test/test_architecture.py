@@ -169,7 +169,7 @@ def test_the_rest_imports_optional_algorithms_only_through_the_registry_and_the_
 def test_the_rest_imports_systems_only_through_their_public_modules() -> None:
     outside = [path for path in modules() if package_of(path) != "systems"]
     used = {name for path in outside for name in imported(path) if name.startswith("swarm_consensus.systems")}
-    public = ("charging", "external", "operators", "shared_log", "shared_map", "tasks", "zones")
+    public = ("charging", "external", "operators", "shared_log", "shared_map", "site_updates", "tasks", "zones")
     assert used == {f"swarm_consensus.systems.{name}.public" for name in public}
 
 

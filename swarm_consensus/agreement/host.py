@@ -86,7 +86,7 @@ class LogHost:
         self._elapsed = 0  # ticks by which the next step advances the replica
 
     def attach(self, machine: str, client: LogClient) -> None:
-        """Add the client of a state machine, before the first tick."""
+        """Add the client of a state machine, or replace it, between two ticks."""
         client.submit = lambda command: self._ask(pack(machine, command))
         self.clients[machine] = client
 

@@ -14,6 +14,7 @@ from swarm_consensus.agreement.host import LogClient
 from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings
 from swarm_consensus.agreement.semaphore import (
     Ask,
+    AskOf,
     ExchangePermit,
     GiveBack,
     PermitGrant,
@@ -114,6 +115,10 @@ class LeaseClient(LogClient):
         """Return whether the member wants to exchange its slot for another of the same queue."""
         return False
 
+    def _permits(self, queue: str) -> int:
+        """Return the number of permits that a request states; 0 if it states none."""
+        return 0
+
     def _queue_names(self) -> Iterable[str]:
         return self.semaphores.places
 
@@ -126,7 +131,8 @@ class LeaseClient(LogClient):
     def _acquire(self, queue: str) -> None:
         grant, waits, exchanges = self.grant(queue), self._waits(queue), self._wants_exchange(queue)
         if waits == (grant is not None) and not exchanges:  # join the queue, or cancel an exchange
-            self._send(Ask(queue, self._own))
+            permits = self._permits(queue)
+            self._send(AskOf(queue, self._own, permits) if permits else Ask(queue, self._own))
         elif grant is None or (self._strict and self._is_pending(Renew, queue)):
             return  # a strict client keeps its renewal timer, and renews as soon as the result arrives
         elif exchanges and not waits:

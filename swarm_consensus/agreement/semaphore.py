@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import Annotated
 
 import msgspec
 
@@ -25,6 +26,12 @@ class Ask(msgspec.Struct, array_like=True, frozen=True, tag=0):
 
     place: str
     robot: Member
+
+
+class AskOf(Ask, frozen=True, tag=5):
+    """An `Ask` that states the resource's number of permits, so that replicas need not be configured alike."""
+
+    permits: Annotated[int, msgspec.Meta(ge=1, le=2**16)]
 
 
 class Renew(msgspec.Struct, array_like=True, frozen=True, tag=1):
@@ -67,7 +74,7 @@ class ExchangePermit(msgspec.Struct, array_like=True, frozen=True, tag=4):
     proposed: Count  # tick of the holder's clock
 
 
-Request = Ask | Renew | GiveBack | Reclaim | ExchangePermit
+Request = Ask | AskOf | Renew | GiveBack | Reclaim | ExchangePermit
 
 
 class PermitGrant(msgspec.Struct, array_like=True, frozen=True):
@@ -88,7 +95,12 @@ class Place:
     waiting: list[int] = field(default_factory=list)  # FIFO queue of robots
 
 
-_State = tuple[int, dict[str, tuple[list[PermitGrant], list[int]]]]
+class _State(msgspec.Struct, array_like=True):
+    last_token: int
+    places: dict[str, tuple[list[PermitGrant], list[int]]]
+    stated: dict[str, int] = {}  # the permits by resource, as the last `AskOf` has stated them
+
+
 _encoder = msgspec.msgpack.Encoder()
 _request_decoder: msgspec.msgpack.Decoder[Request] = msgspec.msgpack.Decoder(Request)
 _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State)
@@ -110,7 +122,9 @@ class Semaphores:
     Parameters
     ----------
     permits
-        Number of permits of each resource. Must be the same on all robots.
+        Number of permits of each resource. Must be the same on all robots, unless they are `stated`.
+    stated
+        Robots ask with `AskOf`, because the resources belong to a site that may be updated.
 
     Raises
     ------
@@ -118,22 +132,33 @@ class Semaphores:
         If a resource has no permit.
     """
 
-    def __init__(self, permits: Mapping[str, int]) -> None:
+    def __init__(self, permits: Mapping[str, int], stated: bool = False) -> None:
         problems = [
             f"place '{name}' has {count} permits, must have at least 1" for name, count in permits.items() if count < 1
         ]
         if problems:
             raise SettingsError(problems)
         self.places = {name: Place(permits[name]) for name in sorted(permits)}
-        self._setup = _encoder.encode(sorted(permits.items()))
+        self._setup = _encoder.encode(sorted(permits.items())) if permits or not stated else b""
+        self._is_stated = stated
+        self._stated: dict[str, int] = {}
         self._last_token = 0
         self.shrunk = ""  # a resource whose restored snapshot had more permits than are configured
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a request. The result is 0 for a malformed command or an unknown resource."""
         request = read(command)
+        if isinstance(request, AskOf):
+            self._stated[request.place] = request.permits
+            self.add(request.place, request.permits).permits = request.permits
         place = None if request is None else self.places.get(request.place)
         return _encoder.encode(0 if place is None or request is None else self._carry_out(place, request))
+
+    def add(self, name: str, permits: int) -> Place:
+        """Return a resource, which is created with this many permits if it is new. That changes no result."""
+        if name not in self.places:
+            self.places = dict(sorted({**self.places, name: Place(permits)}.items()))
+        return self.places[name]
 
     def _carry_out(self, place: Place, request: Request) -> int:
         if isinstance(request, Ask):
@@ -194,6 +219,8 @@ class Semaphores:
 
         `NOBODY` holds the slots for one lease, by which time their last holders have stopped.
         """
+        if self._is_stated and (self._stated or not self._last_token):  # no grant has depended on the configuration
+            return
         for name, place in sorted(self.places.items()):
             self.empty(name, index)
             place.grants = [
@@ -212,16 +239,23 @@ class Semaphores:
             place.waiting = [robot for robot in map(change.of, place.waiting) if robot is not None]
 
     def snapshot(self) -> bytes:
-        """Serialise the grants and queues. The permit counts are configuration and are not included."""
-        return _encoder.encode(
-            (self._last_token, {name: (place.grants, place.waiting) for name, place in self.places.items()})
-        )
+        """Serialise the grants and queues, and those permit counts that are not configuration."""
+        queues = {name: (place.grants, place.waiting) for name, place in self.places.items()}
+        stated = [dict(sorted(self._stated.items()))] if self._stated else []
+        return _encoder.encode((self._last_token, queues, *stated))
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot, dropping the grants of slots that are no longer configured."""
-        self._last_token, places = _state_decoder.decode(state)
-        for name, (grants, waiting) in places.items():
-            if name in self.places:
+        stored = _state_decoder.decode(state)
+        self._last_token = stored.last_token
+        for name in self._stated.keys() - stored.places.keys():
+            self.empty(name, 0)
+        self._stated = stored.stated
+        for name, (grants, waiting) in stored.places.items():
+            if name in self._stated:
+                place = self.add(name, self._stated[name])
+                place.permits, place.grants, place.waiting = self._stated[name], grants, waiting
+            elif name in self.places:
                 place = self.places[name]
                 place.grants, place.waiting = [each for each in grants if each.slot < place.permits], waiting
                 self.shrunk = self.shrunk or (name if len(place.grants) < len(grants) else "")

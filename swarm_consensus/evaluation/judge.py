@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.territory import ClaimStage
+from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
 
@@ -97,3 +98,11 @@ class Judge:
     def notes(self) -> Iterable[str]:
         """Return remarks to show with the verdict."""
         return ()
+
+
+class SiteJudge(Judge):
+    """A shipped evaluator whose rules belong to the site."""
+
+    def follow_site(self, world: Scenario, version: int) -> None:
+        """Judge by the site of another world from the next record on."""
+        raise NotImplementedError

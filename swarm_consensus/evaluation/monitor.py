@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 import numpy as np
 import shapely
+from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from swarm_consensus.errors import SwarmError
@@ -22,7 +23,7 @@ from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord, assigns_slots
 from swarm_consensus.evaluation.frame_network import FrameNetwork
-from swarm_consensus.evaluation.judge import Judge, holds_territory
+from swarm_consensus.evaluation.judge import Judge, SiteJudge, holds_territory
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
@@ -39,6 +40,7 @@ from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of, is_worker
+from swarm_consensus.scenario.systems import shipped_systems
 from swarm_consensus.scenario.terrain import band_of, levelled, terrain_of
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.simulation.physics.ground import TakeOff
@@ -137,12 +139,8 @@ class Monitor:
         self._base = base_of(scenario)
         self._moves: NDArray[np.bool_] = np.array([is_worker(scenario.mission, robot.name) for robot in robots])
         self._formation = FormationJudge(scenario, robots)
-        self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
-        self._is_box = len(scenario.bounds_m) == 2
-        closed = [each.polygon_m for each in scenario.obstacles if each.known and math.isinf(top_of(each))]
-        self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
-        shapely.prepare([self._fence, self._closed])
-        self._low, self._high = _bounds(self._fence, scenario, robots)
+        self._robots = robots
+        self._keep_to(scenario)
         self._terrain, self._take_off = terrain_of(scenario), TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
         self._groups = LinkedGroups(scenario, self.names) if control.starts == "anywhere" else None
@@ -152,6 +150,30 @@ class Monitor:
         self._queued: list[TickRecord | Array] = []  # unprocessed ticks, each followed by its path
         self._steps_each = substeps  # physics steps in each of those paths
         self._worst = (np.inf, 0.0)  # m, separation and link since the last tick
+
+    def _keep_to(self, scenario: Scenario) -> None:
+        self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
+        self._is_box = len(scenario.bounds_m) == 2
+        closed = [each.polygon_m for each in scenario.obstacles if each.known and math.isinf(top_of(each))]
+        self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
+        shapely.prepare([self._fence, self._closed])
+        self._low, self._high = _bounds(self._fence, scenario, self._robots)
+
+    def follow_site(self, world: Scenario, version: int) -> None:
+        """Judge by another site from now on."""
+        self.settle()
+        self._keep_to(world)
+        known = set(map(type, self.judges))
+        self.judges = (*self.judges, *[each for each in self._site_judges(world) if type(each) not in known])
+        for judge in self.judges:
+            if isinstance(judge, SiteJudge):
+                judge.follow_site(world, version)
+        self.add_event(self.steps * self._step, f"version {version} of the site is in force")
+
+    def _site_judges(self, world: Scenario) -> list[SiteJudge]:
+        before = replace(world, zones=[])  # a judge that begins now has no rule from before
+        found = [each for e in shipped_systems(world) for each in e.judges(before, self._robots, self.add_event)]
+        return [each for each in found if isinstance(each, SiteJudge)]
 
     def _appoint(self, robots: Sequence[PlacedRobot]) -> tuple[Judge, ...]:
         return judges_of(self.scenario, robots, self.add_event)

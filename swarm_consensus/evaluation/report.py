@@ -40,6 +40,7 @@ from swarm_consensus.utilities.whole_file import replacing
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+LAST_SITE = "site.yaml"  # in the folder of a run whose site was updated: the world with the last version
 _MOST_SPLITS = 3  # partitions that get a label; all are shaded
 _BAND_POINTS = 500  # matplotlib simplifies lines, but not filled areas
 _MOST_EVENTS = 40  # shown; verdict.json has them all
@@ -317,7 +318,7 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
     if not len(series["time"]):
         return "<p>No tick was recorded.</p>"
     parts = []
-    for heading, figures in _sections(scenario, verdict, series, _every_tick(folder, series)):
+    for heading, figures in _sections(scenario, verdict, series, _every_tick(folder, series), _last_site(folder)):
         drawn = [_figure(each.caption, svg(each.plot, *each.size), wide=bool(each.size)) for each in figures]
         still = _still(folder) if figures[0].name == "paths" else ""
         parts.append(f'<h3>{heading}</h3><div class="grid">{"".join(drawn)}{still}</div>')
@@ -325,10 +326,13 @@ def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Ser
 
 
 def figures_of(
-    scenario: Scenario, verdict: Verdict, series: Series, every_tick: Series | None = None
+    scenario: Scenario, verdict: Verdict, series: Series, every_tick: Series | None = None, site: Scenario | None = None
 ) -> list[ReportFigure]:
-    """Return the figures of a run's report. If `series` is an `overview`, `every_tick` has the whole arrays."""
-    sections = _sections(scenario, verdict, series, series if every_tick is None else every_tick)
+    """Return the figures of a run's report. If `series` is an `overview`, `every_tick` has the whole arrays.
+
+    `site` is the world with the last version of a site that was updated.
+    """
+    sections = _sections(scenario, verdict, series, series if every_tick is None else every_tick, site)
     return [figure for _, figures in sections for figure in figures]
 
 
@@ -337,7 +341,11 @@ def stored_figures(folder: Path) -> list[ReportFigure]:
     scenario, verdict, series = read_run(folder)
     if not len(series["time"]):
         raise InputError([f"{folder}: no tick was recorded, so there are no figures; run the world again"])
-    return figures_of(scenario, verdict, series, _every_tick(folder, series))
+    return figures_of(scenario, verdict, series, _every_tick(folder, series), _last_site(folder))
+
+
+def _last_site(folder: Path) -> Scenario | None:
+    return load(folder / LAST_SITE, judged=False, moves=False) if (folder / LAST_SITE).is_file() else None
 
 
 def _every_tick(folder: Path, series: Series) -> Series:
@@ -345,15 +353,17 @@ def _every_tick(folder: Path, series: Series) -> Series:
 
 
 def _sections(
-    scenario: Scenario, verdict: Verdict, series: Series, every_tick: Series
+    scenario: Scenario, verdict: Verdict, series: Series, every_tick: Series, site: Scenario | None
 ) -> list[tuple[str, list[ReportFigure]]]:
     """Return the headings of the report's plots, each with at least one figure."""
 
     def figure(name: str, caption: str, draw: Callable[..., None], *arguments: object) -> ReportFigure:
         return ReportFigure(name, caption, lambda axes: draw(axes, series, *arguments))
 
-    plan = partial(ground_plan, scenario=scenario, series=series)
-    paths = ReportFigure("paths", "Paths", plan, (8.4, 5.4), is_map=True)
+    plan = partial(ground_plan, scenario=site or scenario, series=series)
+    paths = ReportFigure(
+        "paths", "Paths" if site is None else "Paths, on the last version of the site", plan, (8.4, 5.4), is_map=True
+    )
     radio_range = [(scenario.radio.range_m, "radio range")]
     safety = [
         figure("separation", "Smallest separation", plots.separation, _touching(scenario)),

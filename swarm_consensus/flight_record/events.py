@@ -132,6 +132,13 @@ class TextReceived(RecordedEvent, tag=8):
     text: str
 
 
+class SiteTaken(RecordedEvent, tag=9):
+    """The robot has begun to work with another version of the site. It is no call, and serves only reports."""
+
+    version: Natural
+    site: bytes  # packed
+
+
 class SessionEnded(RecordedEvent, tag=6):
     """The node has shut down."""
 
@@ -139,7 +146,7 @@ class SessionEnded(RecordedEvent, tag=6):
 
 
 AnyEvent: TypeAlias = (
-    Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | TextReceived | SessionEnded
+    Booted | Ticked | Ordered | Switched | Queried | GoalChecked | MapRead | TextReceived | SiteTaken | SessionEnded
 )
 
 

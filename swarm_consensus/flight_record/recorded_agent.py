@@ -76,6 +76,7 @@ class RecordedAgent(Agent):
         except BaseException:
             sink.close(False, True)
             raise
+        self._noted_site = self.parts.site.obeyed
         if self.takes_commands:
             from swarm_consensus.systems.external.public import ExternalControl  # noqa: PLC0415 - few robots have it
 
@@ -100,7 +101,17 @@ class RecordedAgent(Agent):
             entries = {key: text for each in status.reports for key, text in each.entries().items()}
             status = replace(status, reports=())
         self._note(_TICKED, (*given, output.command, output.frame, self._encoded(status) or None, entries))
+        if self.parts.site.obeyed is not self._noted_site:
+            self._note_site()
         return output
+
+    def _note_site(self) -> None:
+        from swarm_consensus.systems.site_updates.public import SiteUpdatesComponent  # noqa: PLC0415 - few need it
+
+        switch, updates = self.parts.site, self.part(SiteUpdatesComponent)
+        if updates is not None and switch.change is None:
+            self._noted_site = switch.obeyed
+            self._note(events.SiteTaken.__struct_config__.tag, (switch.version, updates.site_in_force()))
 
     def order(self, order: LocalOrder) -> None:
         self._call(events.Ordered, (order,), partial(super().order, order))

@@ -14,6 +14,7 @@ TASK = b"SK"  # an executor's reply about the action of a task, or a detector's 
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
 DOOR = b"SG"  # an executor's reply about a door
 NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
+SITE = b"SU"  # a part of a signed update of the site, from a ground station
 REPORTS = b"SR"  # calls of ground stations, and the reports that answer them
 ASKED = b"SA"  # a question about the log, to one robot
 TOLD = b"ST"  # the page that answers it

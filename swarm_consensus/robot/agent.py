@@ -83,6 +83,8 @@ class Agent:
         shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
         if self._given.tick < 0:
             robot.switch_on(tick)
+        if robot.site.change is not None:
+            robot.follow_site()
         self._given, admission.unready = given, self.unready
         pose = self._role.pose(given)
         self._notes = robot.radio.receive(given.frames, tick, robot.guidance.mission.topic)

@@ -1,4 +1,4 @@
-"""One robot's configuration. During a mission only the roster changes, by additions at its end."""
+"""One robot's configuration. During a mission the roster grows at its end, and the site may be replaced."""
 
 from __future__ import annotations
 
@@ -79,6 +79,8 @@ class AgentConfig(SafetyConfig):
     graph: GraphSchedule | None = None  # whom a law listens to; None: the robots that it hears directly
     assist: bool = True  # False: only the shield changes the command of the mission's behaviour or of a policy
     computers: tuple[int, ...] = ()  # indices of the members that count in every quorum, but have no body or position
+    joint: tuple[SafetyConfig, ...] = ()  # during an update of the site: the configurations of both versions
+    site_revision: int = 0  # how often the site has been replaced since the robot's start
 
     @property
     def dims(self) -> int:

@@ -15,8 +15,11 @@ CLOSED_ZONES_FILE: Final = "closed_zones"
 LEDGER_FILE: Final = "members"
 NEAR_ZONE_FILE: Final = "near_zone"
 SILENCE_FILE: Final = "silent"
+SITE_FILE: Final = "site_versions"
 TERRITORY_FILE: Final = "territories"
-PROTECTED_FILES: Final = frozenset({CLOSED_ZONES_FILE, LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, TERRITORY_FILE})
+PROTECTED_FILES: Final = frozenset(
+    {CLOSED_ZONES_FILE, LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, SITE_FILE, TERRITORY_FILE}
+)
 
 
 class Disk(Protocol):

@@ -1,7 +1,8 @@
 """The fingerprint of a world file's safety-relevant settings, and the comparison that names a difference.
 
 `scenario.fingerprint` selects the settings. They are grouped into named *sections*, each with a 2-byte hash that only
-serves to name a difference; the 8-byte digest of all settings decides whether there is one.
+serves to name a difference; the 8-byte digest of all settings decides whether there is one. If the site can be
+updated, robots send a digest of the fleet's settings and one of the site instead, of 4 bytes each.
 
 A section with one value per robot has the sums s = sum h_i and t = sum i h_i of the robots' hashes, modulo a prime. If
 only robot k differs, the differences of the sums satisfy dt = k ds, which identifies it in 4 bytes for any roster.
@@ -11,7 +12,7 @@ from __future__ import annotations
 
 import json
 import struct
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import blake2b
 from typing import Annotated, Any, Final
@@ -21,6 +22,7 @@ import msgspec
 ROSTER: Final = "robots"
 PER_ROBOT: Final = ("vehicle", "start")
 LONGEST_NAME: Final = 64
+HALF: Final = 4  # bytes
 _PRIME: Final = 65521
 _SUMS: Final = struct.Struct(">HH")
 
@@ -31,15 +33,21 @@ class Fingerprint:
     sections: Mapping[int, bytes]  # hashes by `code_of` the name; sections that have their default are left out
     names: tuple[str, ...]  # of all sections that this version has
     founders: tuple[str, ...]  # the robots that count, in roster order
+    fleet: bytes = b""  # digest of the settings other than those of the site; empty if the site cannot be updated
+    site: bytes = b""  # and of the site
 
     @classmethod
-    def of(cls, settings: Mapping[str, Any]) -> Fingerprint:
+    def of(cls, settings: Mapping[str, Any], site_keys: Collection[str] = ()) -> Fingerprint:
         """Hash settings by section. Values are JSON data without floats, and None for a default."""
         given = {name: value for name, value in settings.items() if value is not None}
         sections = {
             code_of(name): _sums(value) if name in PER_ROBOT else _hash(value, 2) for name, value in given.items()
         }
-        return cls(_hash(given, 8), sections, tuple(settings), tuple(given[ROSTER]))
+        parts = [
+            {name: value for name, value in given.items() if (name in site_keys) == each} for each in (False, True)
+        ]
+        fleet, site = [_hash(part, HALF) if site_keys else b"" for part in parts]
+        return cls(_hash(given, 2 * HALF), sections, tuple(settings), tuple(given[ROSTER]), fleet, site)
 
     def differences(self, sections: Mapping[int, bytes]) -> list[str]:
         """Name the settings in which another fingerprint's `sections` differ, such as 'vehicle of rover_2'."""

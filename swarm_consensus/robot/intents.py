@@ -28,6 +28,7 @@ class Source(Enum):
     SORTIE = auto()  # the climb after a take-off, the return to the pad, and the landing
     DESCENT = auto()  # straight down, by an order
     GEOFENCE = auto()  # back inside an ordered geofence
+    SITE = auto()  # out of what an update of the site closes
     RADIO_SHADOW = auto()  # out from behind a wall, to where a link can form
     BASE = auto()  # the base robot stays where it is
     POLICY = auto()  # the velocities or the policy of a `Simulation`
@@ -52,6 +53,7 @@ WITHOUT_MEANWHILE: Final = (
     Source.SORTIE,
     Source.DESCENT,
     Source.GEOFENCE,
+    Source.SITE,
     Source.RADIO_SHADOW,
     Source.BASE,
     Source.MISSION,

@@ -224,6 +224,7 @@ class Status:
     law: LawStep | None = None  # None unless the mission's motion law, or a policy, drives the robot
     taken_out: tuple[str, ...] = ()  # lost robots that an operator has declared off the floor
     speed_rule: SpeedRule = SpeedRule.NONE  # not in the status topic
+    site_version: int = 1  # of the site that it works with; 0 while that is none of the fleet's
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.near_zone_store import NearZoneStore
@@ -15,6 +15,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.guidance.excursions import ExcursionControl
 from swarm_consensus.robot.guidance.guidance import MotionGuidance
+from swarm_consensus.robot.guidance.site_exit import SiteExit
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -23,11 +24,17 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.radio.transceiver import Transceiver
+from swarm_consensus.robot.site_switch import SiteSwitch
 from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.tracking import VehicleTracking
 from swarm_consensus.safety.clearances import turning_clearance, wall_clearance
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.territories import Territories
+
+
+def is_updated(config: AgentConfig) -> bool:
+    """Return whether the site can change while the robot runs."""
+    return config.fingerprint is not None and bool(config.fingerprint.site)
 
 
 class Parts:
@@ -36,7 +43,8 @@ class Parts:
     def __init__(
         self, config: AgentConfig, storage: Any, secrets: Secrets | None, disk: Disk, shield: type[Shield]
     ) -> None:
-        config = self.config = replace(config) if config.anywhere else config  # its roster grows in place
+        config = self.config = replace(config) if config.anywhere or is_updated(config) else config  # changes in place
+        self.site = SiteSwitch(config)
         self.disk = disk
         self.admission = admission_for(config, disk, self._grow)
         self.names: tuple[str, ...] = config.names
@@ -76,7 +84,7 @@ class Parts:
             config, secrets, self.neighbours, systems, requests, self.admission, people, territories
         )
         situation, progress = guidance.mission.situation, guidance.progress
-        shared = RobotContext(
+        shared = self._shared = RobotContext(
             config,
             orders,
             geofence,
@@ -93,16 +101,39 @@ class Parts:
             self.shield.zones,
             intents,
             areas=None if self.neighbours.pairing is None else self.neighbours.pairing.areas,
+            site=self.site,
         )
         systems.make(config.systems, shared)
         for source in systems.sources:
             intents.add(source)
+        if is_updated(config):
+            self.site.world = self.radio.world
+            self.site.shield = self.shield
+            intents.add(SiteExit(self.site, self.shield, planner, guidance.mission))
 
     def switch_on(self, tick: int) -> None:
         """Set the tick at which the robot starts."""
         self.neighbours.boot(tick)
         self.silence.load()
         self.radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
+
+    def follow_site(self) -> None:
+        """Switch to the site that is due, unless the robot must first leave what that closes."""
+        change, shield = self.site.change, self.shield
+        assert change is not None
+        self.site.is_deferred = shield.is_driving and not change.is_met(shield)
+        if self.site.is_deferred:
+            return
+        following = cast(AgentConfig, change.following)
+        is_new_map = self.site.switch(following)
+        shield.follow_site()
+        self.radio.world.follow_site()
+        if is_new_map:
+            self.geofence.follow_site()
+            self.planner.follow_site()
+            self.guidance.mission.reconfigure()
+        self._shared = replace(self._shared, zones=shield.zones)
+        self.systems.follow_site(following.systems, self._shared, is_new_map)
 
     def _grow(self) -> None:
         """Extend all parts by the robot that was appended to the roster."""

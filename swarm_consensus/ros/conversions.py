@@ -222,6 +222,7 @@ def _motion_values(status: Status) -> dict[str, str]:
     if status.charge is not None:
         values["charge"] = repr(float(status.charge))
     values["behaviour"] = status.behaviour
+    values["site_version"] = str(status.site_version)
     values["home_m"] = " ".join(f"{each:.2f}" for each in status.home or ())
     return values
 
@@ -321,6 +322,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             heading=_finite(values.get("heading_rad", "nan")),
             home=msgspec.convert([*map(float, values.get("home_m", "").split())] or None, tuple[Metres, Metres] | None),
             behaviour=values.get("behaviour", ""),
+            site_version=int(values.get("site_version", "1")),
             longest_tick=_finite(values.get("longest_tick_s", "nan")),
             vehicle=_vehicle(values, "vehicle_state"),
             recorder_fault="" if values.get("recorder") == _RECORDING else values.get("recorder"),

@@ -26,11 +26,25 @@ class TextTopics:
 
     def __init__(self, node: Node, agent: Agent) -> None:
         self._agent = agent
-        self._publishers = {name: node.create_publisher(String, name, TEXTS) for name in agent.publications()}
+        self._node = node
+        self._publishers: dict[str, Any] = {}
+        self._subscribed: set[str] = set()
+        self._connect()
+
+    def _connect(self) -> None:
+        """Create the topics that are missing. An update of the site may add the first door."""
+        agent, node = self._agent, self._node
+        self._revision = agent.config.site_revision
+        for name in agent.publications().keys() - self._publishers.keys():
+            self._publishers[name] = node.create_publisher(String, name, TEXTS)
         for name, handler in agent.subscriptions().items():
-            node.create_subscription(String, name, lambda text, take=handler: take(text.data[:LONGEST]), TEXTS)
+            if name not in self._subscribed:
+                self._subscribed.add(name)
+                node.create_subscription(String, name, lambda text, take=handler: take(text.data[:LONGEST]), TEXTS)
 
     def publish(self) -> None:
+        if self._revision != self._agent.config.site_revision:
+            self._connect()
         for name, texts in self._agent.publications().items() if self._publishers else ():
             for text in texts:
                 self._publishers[name].publish(String(data=text))

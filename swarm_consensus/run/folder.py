@@ -19,7 +19,7 @@ logger = logging.getLogger("swarm_consensus")
 
 _FIRST = {"world.yaml", "log.txt"}  # written before the first tick
 _FILES = _FIRST | {"verdict.json", "series.npz", "recording.mcap", "metadata.yaml", "report.html"}
-_FILES |= {"world.png", "video.mp4", "map.yaml", "map.pgm", "metadata.tmp", CHECKPOINTS}
+_FILES |= {"world.png", "video.mp4", "map.yaml", "map.pgm", "metadata.tmp", "site.yaml", CHECKPOINTS}
 _FILES |= {"floor_plan.yaml", "floor_plan.pgm", "floor_plan.png", "floor_plan.building.yaml", "pictures.csv", "geo.txt"}
 _FILES |= {name + PARTIAL for name in _FILES}
 _created: set[Path] = set()  # the named folders of this process's runs

@@ -54,6 +54,7 @@ class TickLoop:
         self._make_agent, self._equipment = self._disks.making(make_agent), equipment
         self._may_retire = engine.scenario.control.starts == "anywhere"
         self._leaving: set[int] = set()  # robots whose agent was told to leave
+        self._scenario = engine.scenario  # the robots' folders keep it
         self._configs = agent_configs(engine.scenario, engine.robots)
         self.agents = [self._boot(config) for config in self._configs]
 
@@ -101,7 +102,7 @@ class TickLoop:
 
     @cached_property
     def _rejoin_configs(self) -> tuple[AgentConfig, ...]:
-        return agent_configs(self.engine.scenario, self.engine.robots, rejoin=True)
+        return agent_configs(self._scenario, self.engine.robots, rejoin=True)
 
     def _boot(self, config: AgentConfig) -> Agent:
         if self._equipment:

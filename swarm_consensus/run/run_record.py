@@ -20,7 +20,7 @@ from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.overview import overview
 from swarm_consensus.evaluation.recorder import MarkerRecord, Recorder
 from swarm_consensus.evaluation.recovery import finish, save_map, save_verdict
-from swarm_consensus.evaluation.report import map_png, plot_map, read_run, write_report
+from swarm_consensus.evaluation.report import LAST_SITE, map_png, plot_map, read_run, write_report
 from swarm_consensus.evaluation.series import SeriesFile, save_series, series_of
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.run.memory import infrequent_collection
@@ -125,6 +125,11 @@ class RunRecord:
         """The engine's present scenario, with every robot at its start position."""
         return as_placed(self._engine.scenario, self._engine.robots)
 
+    @property
+    def last_site(self) -> Scenario | None:
+        """The world with the site in force; None unless that was updated."""
+        return as_placed(self._engine.site, self._engine.robots) if self._engine.site_version > 1 else None
+
     def record(self, record: TickRecord) -> None:
         """Count the ticks, since an observer may lag behind the engine."""
         self._ticks = record.tick + 1
@@ -183,6 +188,8 @@ class RunRecord:
     def save_world(self, folder: Path) -> None:
         """Write ``world.yaml``, which robots in their own process read before the run. Repeat it after a change."""
         scenario, files = with_floor_plan(self.scenario)
+        if (site := self.last_site) is not None:
+            files[LAST_SITE] = dump(site).encode()
         for name, data in (files | {"world.yaml": dump(scenario).encode()}).items():
             with replacing(folder / name) as path:
                 path.write_bytes(data)

@@ -108,6 +108,8 @@ class SafetyConfig:
     zones: tuple[Zone, ...]
     teammates: TeammateModel | None
     computers: tuple[int, ...]
+    joint: tuple[SafetyConfig, ...]
+    site_revision: int
 
     @property
     def is_computer(self) -> bool:

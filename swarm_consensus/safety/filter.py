@@ -87,11 +87,18 @@ def keep_others(into: Constraints, peers: PeerTable, horizon: float, step: float
 
 def _body_rule(config: SafetyConfig, clearance: float) -> BodyRule | None:
     """Return None for a drone, and for a disc whose circle is always known to be free, so that every command passes."""
-    vehicle, teammates = config.vehicle, config.teammates
+    vehicle = config.vehicle
     if vehicle.dims == 3 or not (vehicle.footprint or vehicle.scanners or config.corridors):
         return None
-    floor = None if teammates is None else own_floor(config, teammates)
-    return BodyRule(config, clearance, uses_passages(config), floor)
+    return BodyRule(config, clearance, uses_passages(config), _team_floor(config))
+
+
+def _team_floor(config: SafetyConfig) -> Any:
+    return None if config.teammates is None else own_floor(config, config.teammates)
+
+
+def _parking_areas(config: SafetyConfig) -> FreeSpace | None:
+    return FreeSpace(config.parking, np.zeros((0, 2)), "parking area") if config.parking else None
 
 
 class SafetyFilter:
@@ -107,7 +114,7 @@ class SafetyFilter:
         self._space = FreeSpace(config.obstacles, config.fence)
         self._ordered: FreeSpace | None = None
         self.corridor = CorridorRule(config.corridors, vehicle)
-        self._parking = FreeSpace(config.parking, np.zeros((0, 2)), "parking area") if config.parking else None
+        self._parking = _parking_areas(config)
         self._altitude: tuple[float, float] = config.altitude
         self._headroom: float = vehicle.headroom
         terrain = config.terrain
@@ -125,6 +132,19 @@ class SafetyFilter:
         self._scans: list[Scan] = []  # of this tick, as the shield uses them
         self._extra_error = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
+
+    def follow_site(self) -> None:
+        """Take over the site that the configuration has now."""
+        config = self._config
+        self._space = FreeSpace(config.obstacles, config.fence)
+        self._parking = _parking_areas(config)
+        self.corridor.corridors = config.corridors
+        if self.body is None:
+            self.body = _body_rule(config, turning_clearance(config))
+        else:
+            self.body.follow_site(config, _team_floor(config))
+        if self.teammates is not None:
+            self.teammates.follow_site()
 
     def keep(self, wall: FreeSpace | None, altitude: tuple[float, float]) -> None:
         """Set an additional fence, or none, and the altitude band, m. The world's fence always applies.

@@ -43,6 +43,11 @@ class CommandGate:
         self._yaw_rate: float = config.vehicle.yaw_rate
         self._tick: int | None = None  # in whose period a command may be sent
 
+    def follow_site(self, body: BodyRule | None, zones: SpeedLimits | None) -> None:
+        """Take over the rules that a new site needs."""
+        self._body = body
+        self._zones = zones
+
     def open(self, tick: int, speed: float = math.inf, body_speed: float = math.inf) -> None:
         """`speed` is a further limit for the centre, and `body_speed` one for every point of the body; m/s."""
         self._tick = tick

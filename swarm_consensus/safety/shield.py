@@ -67,6 +67,12 @@ class SetpointFollower:
         return 1.0
 
 
+def _zone_rule(config: SafetyConfig, rules: SafetyFilter) -> ZoneRule:
+    momentum = None if rules.body is None else rules.body.momentum
+    speed = config.roster[config.index].speed
+    return ZoneRule(config.zones, config.vehicle, speed, config.period, config.gain, momentum)
+
+
 @mypyc_attr(allow_interpreted_subclasses=True)
 class Shield:
     """One robot's shield. In each tick, call `observe`, `supervise` and `step`, after any named requests.
@@ -90,12 +96,7 @@ class Shield:
         self.blind_landing = BlindLanding(config)
         self._odometer = Odometer(config)
         self._peer = config.roster[config.index]
-        momentum = None if self.filter.body is None else self.filter.body.momentum
-        self.zones = (
-            ZoneRule(config.zones, config.vehicle, self._peer.speed, config.period, config.gain, momentum)
-            if config.zones
-            else None
-        )
+        self.zones: ZoneRule | None = _zone_rule(config, self.filter) if config.zones else None
         limits = None if self.zones is None else self.zones.speed_limits
         self.gate = CommandGate(config, self.filter.body, self.filter.teammates, limits)
         self._keeps_commands: bool = any(peer.silence for peer in config.roster)
@@ -109,6 +110,7 @@ class Shield:
         self._constraints: Constraints | None = None  # of this tick
         self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
         self._other_landed = False  # the only other robot is a drone on the ground
+        self._was_driven = False
         self.is_placed = False
         self.admitted = False
         self.reserves = False
@@ -128,6 +130,23 @@ class Shield:
     def velocity(self) -> Vector:
         """The setpoint's velocity in the last `step`, m/s."""
         return self._velocity
+
+    def follow_site(self) -> None:
+        """Take over the site that the configuration has now. `SiteChange` says when the constraints hold for it."""
+        before = self.zones
+        self.filter.follow_site()
+        if not self.is_driving:  # it may stand anywhere
+            self.base_case.note_placement()
+        if (() if before is None else before.zones) != self.config.zones:
+            self.zones = _zone_rule(self.config, self.filter)
+            if before is not None and before.speed_limits is not None:  # it knows the recent commands
+                self.zones.speed_limits = before.speed_limits
+        self.gate.follow_site(self.filter.body, None if self.zones is None else self.zones.speed_limits)
+
+    @property
+    def is_driving(self) -> bool:
+        """Whether the filter controls the vehicle, as of the last tick."""
+        return self.is_placed and self.admitted and self._was_driven
 
     # Named requests
 
@@ -219,6 +238,7 @@ class Shield:
         if self.territories.holds:
             self.admitted = True
             self.cut_off = None
+        self._was_driven = self._drift is None
         if self._drift is None:
             self.base_case.check(self.admitted and self.cut_off is None)
         else:

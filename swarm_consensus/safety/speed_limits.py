@@ -74,6 +74,12 @@ class SpeedLimits:
             steady = self._steady(self._room(near, way, yaw_rate, _ANTICIPATED), near.speed)
             self.pace = min(self.pace, CRUISE * max(near.speed, steady / COMMAND))
 
+    @property
+    def is_met(self) -> bool:
+        """Whether the recent commands leave the vehicle below the limit of each zone that it may overlap or reach."""
+        speed = self._bound.speed
+        return all(speed <= each.speed or self._slowing(speed, each.speed) <= each.distance for each in self._near)
+
     def note(self, speed: float) -> None:
         """Record the speed of a command's fastest point, m/s."""
         self._bound.note(speed)

@@ -18,6 +18,7 @@ from msgspec import Meta, Raw
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.territory import ClaimStage, Territory
 
 DIGEST, ENTRIES = "territories", "territory"  # topics
@@ -36,7 +37,7 @@ class TerritoryTable:
     def __init__(self, config: SafetyConfig, stored: Iterable[Territory], save: Save) -> None:
         self._save = save
         self._rate = config.rate
-        self._site = shapely.Polygon(config.fence).envelope.buffer(config.radio_range) if len(config.fence) else None
+        self._site = PerSite(config, lambda: shapely.Polygon(config.fence).envelope.buffer(config.radio_range))
         self.entries = {entry.robot: entry for entry in stored if self.is_valid(entry)}
         self.latest = dict(self.entries)  # including those that are not stored yet
         self._write: tuple[dict[int, Territory], Callable[[], bool]] | None = None
@@ -51,7 +52,7 @@ class TerritoryTable:
         """Return whether an entry has a polygon exactly while it needs one, and that polygon is near the site."""
         if entry.stage > ClaimStage.HELD:
             return not entry.rings
-        return not entry.shape.is_empty and (self._site is None or bool(self._site.covers(entry.shape)))
+        return not entry.shape.is_empty and (self._site().is_empty or bool(self._site().covers(entry.shape)))
 
     def put(self, entry: Territory) -> bool:
         """Begin to store an entry; return False if it is outdated or invalid."""

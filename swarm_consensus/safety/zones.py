@@ -60,7 +60,7 @@ class ZoneRule:
         momentum: Momentum | None = None,
     ) -> None:
         hold = period + vehicle.silence
-        self._zones = zones
+        self.zones = zones
         self._map = decomposed([Prism(np.array(zone.corners), math.inf) for zone in zones], np.zeros((0, 2)))
         self.limits = [Limit("zone", name=f"zone {zone.name}") for zone in zones]
         self._pieces = [
@@ -93,7 +93,7 @@ class ZoneRule:
         self.touched = {zone for zone, distance in distances if distance < self._clearance - _TOUCHING}
         self.inside = {zone for zone, distance in distances if distance < _TOUCHING}
         reach = self._stated - _MARGIN
-        self._doors = {zone for zone, distance in distances if distance < reach and self._zones[zone].door}
+        self._doors = {zone for zone, distance in distances if distance < reach and self.zones[zone].door}
 
     def _around(self, x: float, y: float, radius: float) -> list[int]:
         return self._map.near((round(x), round(y), math.ceil(radius + 1.0)))
@@ -102,7 +102,7 @@ class ZoneRule:
         """Return the parts of zones with a speed limit that are within `reach` of the body at a position; m."""
         found, centre = [], RobotPlace(x, y, 0.0)
         for index in self._around(x, y, self._clearance + reach):
-            piece, speed = self._pieces[index], self._zones[self._map.sources[index]].speed
+            piece, speed = self._pieces[index], self.zones[self._map.sources[index]].speed
             if speed < math.inf and (distance := piece.measure(centre, False) - self._clearance) < reach:
                 found.append(NearLimit(speed, distance, math.atan2(-piece.offset[1], -piece.offset[0])))
         return found
@@ -118,7 +118,7 @@ class ZoneRule:
         return math.inf if self.speed_limits is None else self.speed_limits.command_limit
 
     def is_barred(self, zone: int) -> bool:
-        return zone in self.closed or (self._zones[zone].capacity > 0 and zone not in self.permitted)
+        return zone in self.closed or (self.zones[zone].capacity > 0 and zone not in self.permitted)
 
     @property
     def must_stand(self) -> bool:

@@ -33,7 +33,13 @@ BY_KEY = {
     "claims": "lease_s renew_s delay_s clock_drift",
     "squads": "size barrier_s wait_s",
 }
+SITE_SECTIONS = ("bounds_m", "map", "obstacles", "parking_m", "places", "zones", "docks")
 _FIELDS = cache(msgspec.structs.fields)
+
+
+def takes_updates(scenario: Scenario) -> bool:
+    """Return whether the site can change while the fleet runs. That needs one log, and no decision about the site."""
+    return scenario.agreement is not None and scenario.squads is None and not scenario.decisions
 
 
 def fingerprint_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Fingerprint:
@@ -62,7 +68,7 @@ def fingerprint_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Fingerp
         # release 0.5.0 assumes that such rectangles keep their bounding circle from walls
         "passages": (scenario.control.separation == "scanner" and any(e.model.footprint for e in founders)) or None,
     }
-    return Fingerprint.of(settings)
+    return Fingerprint.of(settings, SITE_SECTIONS if takes_updates(scenario) else ())
 
 
 def _vehicle(robot: PlacedRobot) -> Any:

@@ -30,6 +30,7 @@ SHIPPED = {
     "right_of_way": "obstacles zones vehicles.*.scanner mission.routes_m mission.behaviour=external external "
     "mission.behaviour=tasks",
     "shared_map": "vehicles.*.scanner shared_map expect.map_known_share expect.map_wrong_share",
+    "site_updates": "agreement",
 }
 
 

@@ -67,3 +67,10 @@ class Device:
     def seen(self) -> Mapping[str, Any]:
         """Return fields of this tick's `TickRecord`, such as ``observations``, a tuple of objects for an evaluator."""
         return {}
+
+
+class SiteDevice(Device):
+    """A shipped device that belongs to the site, and changes with it."""
+
+    def follow_site(self, world: Scenario) -> None:
+        raise NotImplementedError

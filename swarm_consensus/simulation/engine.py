@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import repeat
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Protocol, runtime_checkable
 
 import numpy as np
 from msgspec import structs
@@ -102,6 +102,17 @@ class Observer(Protocol):
         ...
 
 
+@runtime_checkable
+class SiteObserver(Protocol):
+    def follow_site(self, world: Scenario, version: int) -> None:
+        """Receive the world whose site has come into force with this version, before the tick's record."""
+        ...
+
+
+def _mapped_solids(scenario: Scenario) -> list[Obstacle]:
+    return [each for each in scenario.obstacles if each.known and not each.keep_out]
+
+
 class Engine:
     """Runs a scenario in a physics world, tick by tick.
 
@@ -122,6 +133,8 @@ class Engine:
     ) -> None:
         radio_rng, sensor_rng, *other_rngs = rng.spawn(6)
         self.scenario = scenario
+        self.site = scenario  # the world whose site is in force; `scenario` keeps the first, with all obstacles so far
+        self.site_version = 1
         self.robots = tuple(robots)
         self.world = world
         self.tick = 0
@@ -288,6 +301,24 @@ class Engine:
         until = max(self.time, obstacles[index].from_s + _INSTANT_S)
         obstacles[index] = structs.replace(obstacles[index], until_s=until)
         self._set_obstacles(obstacles)
+
+    def change_site(self, world: Scenario, version: int) -> None:
+        """Make the walls, doors and docks those of another world, and let the observers judge by its site."""
+        now, old, new = max(self.time, _INSTANT_S), *[_mapped_solids(each) for each in (self.site, world)]
+        obstacles = []
+        for each in self.scenario.obstacles:
+            mapped = structs.replace(each, known=True, from_s=0.0)
+            is_gone = mapped in old and mapped not in new and each.until_s is None
+            obstacles.append(structs.replace(each, known=False, until_s=now + _INSTANT_S) if is_gone else each)
+        obstacles += [structs.replace(each, known=False, from_s=now) for each in new if each not in old]
+        if obstacles != self.scenario.obstacles:
+            self._set_obstacles(obstacles)
+        self.site = world
+        self.site_version = version
+        self.devices = (*self.devices, *self._surroundings.follow_site(world))
+        for observer in self.observers:
+            if isinstance(observer, SiteObserver):
+                observer.follow_site(world, version)
 
     def _set_obstacles(self, obstacles: list[Obstacle]) -> None:
         self.scenario = structs.replace(self.scenario, obstacles=obstacles)

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.scenario import Battery
+from swarm_consensus.scenario import Battery, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of
-from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.simulation.device import Device, Site
+from swarm_consensus.scenario.systems import shipped_systems, systems_of
+from swarm_consensus.simulation.device import Device, Site, SiteDevice
 from swarm_consensus.utilities.arrays import Array, length
 
 
@@ -71,7 +72,19 @@ class Surroundings:
         found = [device for system in systems_of(scenario) for device in system.devices(site)]
         self.devices = tuple(sorted(found, key=lambda device: not device.alters))
         self.antennas: Array = np.concatenate([np.zeros((0, 3)), *[device.antennas for device in self.devices]])
+        self._site = site
         self._none: tuple[tuple[float, ...], ...] = ((),) * len(robots)
+
+    def follow_site(self, world: Scenario) -> list[Device]:
+        """Tell the shipped devices of a new site, and return those that it needs for the first time."""
+        site, known = replace(self._site, scenario=world), set(map(type, self.devices))
+        for device in self.devices:
+            if isinstance(device, SiteDevice):
+                device.follow_site(world)
+        found = [device for system in shipped_systems(world) for device in system.devices(site)]
+        added: list[Device] = [each for each in found if isinstance(each, SiteDevice) and type(each) not in known]
+        self.devices = (*self.devices, *added)
+        return added
 
     def sense(self, position: Array) -> tuple[tuple[float, ...], ...]:
         """Return each robot's sensor readings, other than odometry."""

@@ -29,6 +29,7 @@ from swarm_consensus.systems.files.status import BundleStatus
 from swarm_consensus.systems.operators import configuration
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
+from swarm_consensus.systems.site_updates.public import SiteAdministrator
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 RATE, NEW = 10, -1
@@ -144,6 +145,12 @@ def goes_to_a_goal(story: Story) -> bool:
     return story.until(17).distance(NEW, -4, -4) < 0.4
 
 
+def takes_an_update(story: Story) -> bool:
+    wanted = resolve(Options(world(**LOG, places=[{"name": "shelf", "at_m": [2, 2]}])))
+    SiteAdministrator(story.loop.engine, story.status).update(wanted)
+    return {each.site_version for each in story.until(20).status} == {2} and not story.status[NEW].is_stopped
+
+
 def shares_its_map(story: Story) -> bool:
     part = story.loop.agents[0].parts.systems.find(SharedMapComponent)
     return has_set_off(story) and bool(part._replica.of(3))
@@ -201,6 +208,7 @@ CASES: dict[str, tuple[dict[str, Any], Callable[[Story], bool] | str]] = {
         ),
         lambda story: story.until(25).distance(NEW, -3, -4) < 0.4,
     ),
+    "site_updates": (world(**LOG), takes_an_update),
     "user behaviour": (world(**mission(f"{__name__}:Counting")), has_set_off),
     "user behaviour with grow": (
         world(**mission(f"{__name__}:Remembering")),

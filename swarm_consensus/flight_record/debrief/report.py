@@ -8,6 +8,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import closing
 from itertools import chain, count
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -20,17 +21,18 @@ from swarm_consensus.evaluation.appointed import FaultJudge
 from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
-from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.judge import Expectation, Judge, SiteJudge, Tell
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.recorder import MarkerRecord, Recorder
 from swarm_consensus.evaluation.recovery import finish, reporting_full_disk
-from swarm_consensus.evaluation.report import without_script, write_report
+from swarm_consensus.evaluation.report import LAST_SITE, without_script, write_report
 from swarm_consensus.evaluation.series import series_of
 from swarm_consensus.evaluation.sorties import SortieJudge
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.flight_record.debrief.sorties import AIRBORNE, RecordedSortie
 from swarm_consensus.flight_record.debrief.tasks import EndingJudge
 from swarm_consensus.flight_record.debrief.track import PositionSource, Provenance, Timeline
+from swarm_consensus.network.manifest import BundleFault
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.run.folder import create_folder, logging_to
 from swarm_consensus.run.run_record import CHECKPOINT_TICKS, Run, load_run
@@ -42,6 +44,7 @@ from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.public import SYSTEM as OPERATORS
+from swarm_consensus.systems.site_updates import public as updates
 from swarm_consensus.systems.tasks.public import SYSTEM as TASKS
 
 LABEL = "the robots' own estimates"
@@ -94,6 +97,9 @@ class EstimateMonitor(Monitor):
         has_tasks = scenario.mission.behaviour == "tasks"
         shift = (EndingJudge(robots, tell), *TASKS.status_judges(scenario, robots)) if has_tasks else ()
         return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders, *shift
+
+    def _site_judges(self, world: Scenario) -> list[SiteJudge]:
+        return []
 
     def _measure(self, *batch: Any) -> None:
         least = self.totals.lambda2, self.totals.lambda2_held
@@ -295,6 +301,23 @@ class _Debrief:
         self._monitor = EstimateMonitor(structs.replace(without_script(scenario), expect=expect), robots)
         self._monitor.territories.origin = sortie.first
         self._timeline = Timeline(sortie, robots)
+        self._scenario = scenario
+        self._version = 0  # of the site; 0 for that of the world file
+
+    def _follow_site(self, folder: Path) -> None:
+        """A version is in force once any robot works with it."""
+        taken = max([each.site for each in self._timeline.tracks if each.site], key=attrgetter("version"), default=None)
+        if taken is None or taken.version <= self._version:
+            return
+        self._version = taken.version
+        try:
+            world = updates.with_site(self._scenario, updates.read_site(taken.site))
+        except BundleFault as fault:
+            self._notes.append(f"Version {taken.version} of the site is left out: {fault}.")
+            return
+        if updates.site_of(world) != updates.site_of(self._scenario) or (folder / LAST_SITE).exists():
+            self._monitor.follow_site(world, taken.version)
+            (folder / LAST_SITE).write_text(dump(world), encoding="utf-8")
 
     def write(self, folder: Path) -> None:
         monitor, rate = self._monitor, self._sortie.rate
@@ -304,6 +327,7 @@ class _Debrief:
             closing(Recorder(monitor.names, rate, markers, folder, estimates_from=start)) as recorder,
         ):
             for record, following in _with_next(iter(self._timeline)):
+                self._follow_site(folder)
                 recorder.record(record)
                 monitor.record(record)
                 position = following.truth.position.copy()

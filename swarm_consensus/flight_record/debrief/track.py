@@ -10,7 +10,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.flight_record.debrief.sorties import RecordedSortie, RecordSpan
-from swarm_consensus.flight_record.events import AnyEvent, Booted, Ordered, SessionEnded, Ticked
+from swarm_consensus.flight_record.events import AnyEvent, Booted, Ordered, SessionEnded, SiteTaken, Ticked
 from swarm_consensus.flight_record.reader import RecordGap
 from swarm_consensus.network.decoded_frame import DecodedFrame, decode_frame_cached
 from swarm_consensus.network.frame import FrameError, unpack_ids
@@ -168,6 +168,8 @@ class RobotTrack:
         The maintained links in its latest frame.
     news : list of str
         What happened to the node or its record at the present tick.
+    site : SiteTaken or None
+        The version of the site that it works with, unless that is the one of its folder.
     """
 
     def __init__(self, records: Sequence[RecordSpan], first: int, rate: int) -> None:
@@ -175,6 +177,7 @@ class RobotTrack:
         self.status: Status | None = None
         self.held: frozenset[int] = frozenset()
         self.news: list[str] = []
+        self.site: SiteTaken | None = None
         self.gaps: list[str] = []  # why parts of the record are missing
         self._first, self._rate = first, rate
         self._events = _timed(sorted(records, key=lambda each: each.first))
@@ -192,6 +195,8 @@ class RobotTrack:
                 if at > self._recorded and at >= self._first - self._rate:
                     self._take(event)
                     self.ticked = event if at == tick else None
+            elif isinstance(event, SiteTaken):
+                self.site = event
             elif at >= self._first:
                 self._note(event)
         if not self.is_recorded(tick):

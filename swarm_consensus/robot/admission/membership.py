@@ -25,6 +25,7 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.census import bits_of
 from swarm_consensus.safety.clearances import CLEARANCE, parking_clearance
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Place, Seat, Stage
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.sensing.overhang import shows
 from swarm_consensus.utilities.receipts import Receipt, is_durable
@@ -45,8 +46,7 @@ class UnheardRobots:
     def __init__(self, config: AgentConfig, ledger: Ledger) -> None:
         self._config = config
         self._ledger = ledger
-        self._parking = shapely.union_all([shapely.Polygon(area.polygon) for area in config.parking])
-        shapely.prepare(self._parking)
+        self._parking = PerSite(config, lambda: shapely.union_all([shapely.Polygon(e.polygon) for e in config.parking]))
 
     def hold(self, neighbours: Neighbours, tick: int, is_due: bool) -> Hold | None:
         """Return for whom the robot must wait, or None; close the parking areas if one may be there.
@@ -90,7 +90,7 @@ class UnheardRobots:
 
     def _is_parked(self, neighbours: Neighbours) -> bool:
         here = shapely.Point(neighbours.here.x, neighbours.here.y)
-        return bool(shapely.dwithin(self._parking, here, parking_clearance(self._config) - CLEARANCE))
+        return bool(shapely.dwithin(self._parking(), here, parking_clearance(self._config) - CLEARANCE))
 
 
 def waiting_for(config: AgentConfig, robots: list[int], why: str = "") -> Hold:

@@ -18,6 +18,7 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
 from swarm_consensus.robot.tracking.scan_match import CONTRADICTED, ScanMatch, is_evidence
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.utilities.arrays import Vector
@@ -46,8 +47,8 @@ class StartCheck:
     def __init__(self, config: AgentConfig) -> None:
         self._config = config
         self._match = ScanMatch(config)
-        self._obstacles = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.obstacles])
-        self._fence = shapely.Polygon(config.fence) if len(config.fence) else None
+        self._walls = PerSite(config, lambda: shapely.STRtree([shapely.Polygon(e.polygon) for e in config.obstacles]))
+        self._fence = PerSite(config, lambda: shapely.Polygon(config.fence))
         self._last: VehiclePose | None = None
         self._since = 0  # tick of the first pose, or of its last jump
         self._compared: dict[int, int] = {}  # by robot index: that tick, when its state was last compared
@@ -82,12 +83,13 @@ class StartCheck:
         config, vehicle, (x, y, z) = self._config, self._config.vehicle, pose.position
         # A robot that is parked against a wall has its centre at least half its bounding radius from it.
         around = shapely.Point(x, y).buffer(max(self._match.error - 0.5 * vehicle.radius, 1e-3))
-        if self._fence is not None and not self._fence.intersects(around):
-            distance = self._fence.distance(shapely.Point(x, y))
+        fence, walls = self._fence(), self._walls()
+        if not (fence.is_empty or fence.intersects(around)):
+            distance = fence.distance(shapely.Point(x, y))
             return f"{_says(x, y)}, {distance:.1f} m outside the fence: {_REPAIR}, or carry it inside"
         top = z + vehicle.headroom if vehicle.dims == 3 else 0.0
-        near = [each for each in self._obstacles.query(around).tolist() if config.obstacles[each].height > top]
-        if near and shapely.union_all(self._obstacles.geometries[near]).covers(around):
+        near = [each for each in walls.query(around).tolist() if config.obstacles[each].height > top]
+        if near and shapely.union_all(walls.geometries[near]).covers(around):
             return f"{_says(x, y)}, inside an obstacle of the world file: {_REPAIR}, or carry it out"
         return astray(pose.odometry, config)
 

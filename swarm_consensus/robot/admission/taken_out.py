@@ -14,6 +14,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.known_places import FOR_EVER
+from swarm_consensus.safety.per_site import PerSite
 
 EVERYWHERE: Final = ""  # the zone of a `free` that names none
 FreedPlaces: TypeAlias = tuple[tuple[str, str, int], ...]  # zone, robot, and the tick of the order
@@ -32,7 +33,7 @@ class TakenOutRobots:
     def __init__(self, config: AgentConfig, orders: ActiveOrders) -> None:
         self._config = config
         self._orders = orders
-        self._zones = {zone.name: shapely.Polygon(zone.corners) for zone in config.zones}
+        self._zones = PerSite(config, lambda: {zone.name: shapely.Polygon(zone.corners) for zone in config.zones})
         self._from_zones: dict[str, int] = {}  # by name: tick of a `free` of the zone in which the robot was
         self._dropped: set[int] = set()  # the robots for whose states the order stands in
         self.names: tuple[str, ...] = ()  # of the robots that are declared off the floor
@@ -65,7 +66,7 @@ class TakenOutRobots:
         """A robot that was taken out of the zone in which it failed is off the floor. One that was beside it stays."""
         freed, lost = self._orders.freed, {self._config.roster[robot].name: robot for robot in neighbours.lost}
         for zone, name, ordered in off_floor:
-            if name in lost and zone in self._zones and self._was_in(neighbours, lost[name], zone, ordered):
+            if name in lost and zone in self._zones() and self._was_in(neighbours, lost[name], zone, ordered):
                 self._from_zones[name] = max(self._from_zones.get(name, -1), ordered)
         for name, ordered in self._from_zones.items():
             freed[EVERYWHERE, name] = max(freed.get((EVERYWHERE, name), -1), ordered)
@@ -75,7 +76,7 @@ class TakenOutRobots:
         if robot not in neighbours.placed:
             return bool(neighbours.lease.last[robot] == ordered - 1)
         last = shapely.Point(neighbours.places.x[robot], neighbours.places.y[robot])
-        return bool(self._zones[zone].dwithin(last, self._config.roster[robot].radius))
+        return bool(self._zones()[zone].dwithin(last, self._config.roster[robot].radius))
 
     def _announce_return(self, neighbours: Neighbours, tick: int) -> None:
         """Stand after learning of an order about this robot, until no other can still take it to be absent."""

@@ -32,7 +32,7 @@ def load_territories(config: AgentConfig, disk: Disk) -> list[Territory]:
         stored = msgspec.json.decode(disk.load(FILE) or b"", type=StoredTerritories)
     except UNREADABLE:
         return []
-    return stored.entries if stored.world == _world(config) else []
+    return stored.entries if stored.world in (_world(config), config.fingerprint and config.fingerprint.digest) else []
 
 
 def save_territories(config: AgentConfig, disk: Disk, entries: list[Territory]) -> Callable[[], bool] | None:
@@ -44,4 +44,5 @@ def save_territories(config: AgentConfig, disk: Disk, entries: list[Territory]) 
 
 
 def _world(config: AgentConfig) -> bytes:
-    return b"" if config.fingerprint is None else config.fingerprint.digest
+    """Return the digest of the settings that no update of the site changes."""
+    return b"" if config.fingerprint is None else config.fingerprint.fleet or config.fingerprint.digest

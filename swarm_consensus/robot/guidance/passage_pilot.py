@@ -26,6 +26,7 @@ from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.body.rule import BodyRule
 from swarm_consensus.safety.body.shape import NOISE, STEERING, distances_to
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.per_site import PerSite
 
 _SPACING: Final = 0.04  # m between points on mapped walls
 _NEAR: Final = 0.3  # m beyond the turning clearance, within which the rover looks for a passage
@@ -64,7 +65,7 @@ class PassagePilot:
         self._needs = clearances(config)
         self._doubt = config.vehicle.uncertainty + 2.0 * NOISE  # m, by which the map and the scans may disagree
         self._steering = UnicycleSteering(config)
-        self._walls = _MappedWalls(config, 3.0 * self._needs.turning + _NEAR)
+        self._walls = PerSite(config, lambda: _MappedWalls(config, 3.0 * self._needs.turning + _NEAR))
         self._line: CentreLine | None = None
         self._is_entering = False  # the rover has not reached the line's point
         self._sign = 1.0  # the direction along the line in which it wants to go
@@ -124,7 +125,7 @@ class PassagePilot:
 
     def _sources(self, here: complex) -> list[Points]:
         floor = self._rule.floor
-        return [self._walls.about(here), *([] if floor is None else [floor.returns])]
+        return [self._walls().about(here), *([] if floor is None else [floor.returns])]
 
     def _has_room(self, walls: Points, place: complex) -> bool:
         """Return whether the rectangle can turn at a place."""

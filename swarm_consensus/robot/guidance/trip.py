@@ -207,7 +207,9 @@ class Trip:
 
     def _plan(self, context: TickContext) -> None:
         robot, target = self._robot, np.array(self._goal.position)
-        self._is_closed = bool(robot.planner.closed_at(float(target[0]), float(target[1])))
+        corridor = self.destination.corridor
+        is_shut = corridor is not None and corridor not in robot.config.corridors and bool(robot.config.joint)
+        self._is_closed = is_shut or bool(robot.planner.closed_at(float(target[0]), float(target[1])))
         if robot.active_orders.has_goal and robot.config.vehicle.dims == 3:
             target[2] = robot.planner.above_walls(target, robot.geofence.level)
         nearest = robot.planner.guidance.nearest_free_point(target)

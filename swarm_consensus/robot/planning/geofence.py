@@ -49,6 +49,13 @@ class Geofence:
         """Take the shield's constraint for uneven ground, so that `level_at` agrees with it."""
         self._ground = ground
 
+    def follow_site(self) -> None:
+        if not self.index:
+            self.corners = self._config.fence
+            self.enclosure = Enclosure(self.corners)
+            if not self.within:
+                self._note_outside()
+
     def order(self, area: Area | None) -> None:
         """Switch to an ordered geofence."""
         if area is None or area.index == self.index:

@@ -28,7 +28,7 @@ class Mapper:
     """The map of a robot that keeps `clearance`, m, from known walls."""
 
     def __init__(self, config: AgentConfig, clearance: float, budget: Budget, zones: ZoneTraffic | None) -> None:
-        self._zones = zones
+        self.zones = zones
         self._config = config
         self._clearance = clearance
         self._budget = budget
@@ -63,8 +63,8 @@ class Mapper:
             # a teammate whose position is unknown would be mapped as a wall
             if self._selections[scan.scanner].is_due(scan) and not context.neighbours.awaits_states:
                 robots = _teammates(config, context, now - scan.time)
-                if self._zones is not None:
-                    robots = np.array([*robots, *self._zones.shut_doors()])
+                if self.zones is not None:
+                    robots = np.array([*robots, *self.zones.shut_doors()])
                 self._selections[scan.scanner].add(scan, robots)
         x, y, _ = context.here.numbers
         changed, active = site.advance(now, x, y), context.active

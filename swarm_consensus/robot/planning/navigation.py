@@ -173,10 +173,7 @@ class PathPlanner:
         self._config = config
         self.clearance = clearance
         self.budget = Budget(PER_TICK)  # of all searches of this robot
-        speed, kept, slow = config.roster[config.index].speed, zone_clearance(config.vehicle), slow_areas(config)
-        self._planners = RobotPlanners(
-            self.budget, ZoneTraffic(layout_of(config.zones, speed, kept, slow)) if config.zones or slow else None
-        )
+        self._planners = RobotPlanners(self.budget, _traffic_of(config))
         self._dims = config.vehicle.dims
         self._walls = planning_walls(config)
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
@@ -201,6 +198,18 @@ class PathPlanner:
     def zones(self) -> ZoneTraffic | None:
         """The state of the zones; None in a world without zones or `slow_areas`."""
         return self._planners.zones
+
+    def follow_site(self) -> None:
+        """Take over the map and the zones that the configuration has now. Call `reconfigure` next."""
+        config = self._config
+        self._planners = RobotPlanners(self.budget, _traffic_of(config))
+        self._walls = planning_walls(config)
+        self._back = None
+        self._parking_clearance = 0.0
+        self._parking = ()
+        self._areas = [shapely.Polygon(area.polygon) for area in config.parking]
+        if self._mapper is not None:
+            self._mapper.zones = self.zones
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
@@ -455,6 +464,11 @@ class PathPlanner:
         # a link through a wall is not a path
         is_path = self._config.blocking and not self._config.wall_ranges and self._mapper is None
         return aim if is_path else self.guidance.waypoint(context.reference, aim)
+
+
+def _traffic_of(config: AgentConfig) -> ZoneTraffic | None:
+    speed, kept, slow = config.roster[config.index].speed, zone_clearance(config.vehicle), slow_areas(config)
+    return ZoneTraffic(layout_of(config.zones, speed, kept, slow)) if config.zones or slow else None
 
 
 def _altitude(config: AgentConfig, task: Task) -> float:

@@ -21,6 +21,7 @@ from swarm_consensus.robot.failures import INTERNAL_ERROR, InternalErrors, descr
 from swarm_consensus.robot.intents import Intent, MotionSource, Source, row_of
 from swarm_consensus.robot.plugins.component import Priority, Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.plugins.released_hooks import ReleasedHooks, overrides
+from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import Closed
@@ -58,6 +59,7 @@ class Components:
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
+        self._made: dict[object, SystemComponent | None] = {}  # by the factory of each system
         self.errors: InternalErrors = InternalErrors()
         self.sources: list[SystemSource] = []  # of motion, in the order of their table
         # the hooks that run several times per tick, without the empty ones
@@ -69,7 +71,7 @@ class Components:
     def make(self, systems: Iterable[Equipment], robot: object) -> None:
         """Create the components, and collect their sources of motion; `robot` is the `RobotContext`."""
         for system in systems:
-            part = system.part(system.orders, robot)
+            part = self._made[system.part] = system.part(system.orders, robot)
             if part is not None:
                 self._all.append(part)
         for part in self._all:
@@ -78,6 +80,26 @@ class Components:
         found = [source for part in self._all if (source := _source_of(part)) is not None]
         self.sources = [SystemSource(source, self.errors) for source in sorted(found, key=row_of)]
         self.take_commands = any(part.takes_commands for part in self._all)
+        self._collect_handlers()
+
+    def follow_site(self, systems: Sequence[Equipment], robot: object, is_new_map: bool) -> None:
+        """Tell the components of a new site, and add those of its `systems` that the robot has not needed so far."""
+        settings = {system.part: system.orders for system in systems}
+        for factory, follower in self._made.items():
+            if isinstance(follower, SiteFollower):
+                follower.follow_site(settings.get(cast(Any, factory)), robot, is_new_map)
+        place = 0
+        for system in systems:
+            if system.part not in self._made:
+                added = self._made[system.part] = system.part(system.orders, robot)
+                self._all.insert(place, added)
+                added.complete()
+            if (part := self._made[system.part]) is not None:
+                place = self._all.index(part) + 1
+        self._collect_hooks()
+        self._collect_handlers()
+
+    def _collect_handlers(self) -> None:
         handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
         guarded = {kind: partial(self._handle, f"a packet of type {kind!r}", taker) for kind, taker in handlers.items()}
         self._kinds = Demultiplexer(guarded) if guarded else None

@@ -21,6 +21,7 @@ import shapely
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.network.gossip import ChunkStore
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import PROTECTED_FILES, Disk
 from swarm_consensus.robot.energy import EnergyState
 from swarm_consensus.robot.intents import Intents
@@ -152,16 +153,23 @@ def _permitted(name: str) -> str:
     return name
 
 
-def context_for_user(robot: RobotContext) -> RobotContext:
-    """Return the context of a user's system."""
-    config = robot.config
+def freeze_site(config: AgentConfig) -> None:
+    """Make the arrays of a configuration read-only, since users' systems can read them."""
     for holder in (config, config.task, *config.obstacles, *config.blocking, *config.parking, *config.places.values()):
         freeze(holder)
+
+
+def context_for_user(robot: RobotContext) -> RobotContext:
+    """Return the context of a user's system."""
+    freeze_site(robot.config)
     parts = ("active_orders", "geofence", "planner", "progress", "fleet", "territories")
     views: dict[str, Any] = {name: ReadOnly(getattr(robot, name)) for name in parts}
 
     def situation(context: Any) -> Situation:
         return whole(robot.situation(context._target if isinstance(context, ReadOnly) else context))
 
-    withheld: dict[str, Any] = {"zones": None, "areas": None, "intents": Intents(), "energy": EnergyState()}
+    withheld: dict[str, Any] = dict.fromkeys(("zones", "areas", "site")) | {
+        "intents": Intents(),
+        "energy": EnergyState(),
+    }
     return replace(robot, disk=SystemDisk(robot.disk), situation=situation, **withheld, **views)

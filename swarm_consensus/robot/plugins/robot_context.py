@@ -17,6 +17,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.site_switch import SiteSwitch
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
@@ -48,6 +49,7 @@ class RobotContext:
     intents: Intents = field(default_factory=Intents)  # who drives the robot; empty for a user's system
     energy: EnergyState = field(default_factory=EnergyState)  # likewise
     areas: PromisedAreas | None = None  # None unless scanners keep the robots apart, and for a user's system
+    site: SiteSwitch | None = None  # None for a user's system
 
     def __post_init__(self) -> None:
         if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty

@@ -2,6 +2,9 @@
 
 Each robot sends its `Fingerprint` as a note. A robot that receives a different one uses no frame of that sender, and
 stops until the sender is silent or matches. A robot that has never sent one matches.
+
+If only the sites differ, and the log can say which is in force, the frames are used. A robot that starts stands
+until it has.
 """
 
 from __future__ import annotations
@@ -17,7 +20,7 @@ from swarm_consensus.network.decoded_frame import DecodedFrame, decode_frame
 from swarm_consensus.network.frame import FrameError, Note, packed
 from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.fingerprint import LONGEST_NAME, FingerprintNote
+from swarm_consensus.robot.fingerprint import LONGEST_NAME, Fingerprint, FingerprintNote
 from swarm_consensus.safety.reasons import Hold, Reason
 
 TOPIC: Final = "world"
@@ -35,29 +38,51 @@ class _Difference:
 
 
 class WorldCheck:
-    """One robot's comparison of fingerprints. It does nothing if `config` has none."""
+    """One robot's comparison of fingerprints. It does nothing if `config` has none.
+
+    Attributes
+    ----------
+    is_site_known
+        Set it once the log has said which site is in force, or a quorum with the same site has admitted this robot.
+    other_site
+        The last tick at which a robot with the same fleet's settings had another site; -1 if none has.
+    """
 
     def __init__(self, config: AgentConfig) -> None:
         self._config = config
-        self._own = config.fingerprint
         self._every: int = config.rate  # ticks between the notes of a running robot
-        self._digest: bytes = b"" if self._own is None else self._own.digest
+        self._own: Fingerprint | None = None
+        self._digest = b""
+        self._required = b""  # how the digest of a usable frame begins
         self._short: tuple[Raw, ...] = ()
         self._full: tuple[Raw, ...] = ()
-        if self._own is not None:
-            name = config.roster[config.index].name[:LONGEST_NAME]
-            self._short = _note((self._digest,))
-            self._full = _note((self._digest, name, self._own.sections))
+        self.follow_site()
+        self.is_site_known = False
+        self.other_site = -1
+        self._site_difference: _Difference | None = None
         self._differences: dict[int, _Difference] = {}  # by the sender's index
         self._unverified: _Difference | None = None
         self._hold: Hold | None = None
+
+    def follow_site(self) -> None:
+        """Send and compare the fingerprint that the configuration has now."""
+        own = self._own = self._config.fingerprint
+        if own is not None:
+            name = self._config.roster[self._config.index].name[:LONGEST_NAME]
+            self._digest = own.fleet + own.site or own.digest
+            self._required = own.fleet or own.digest
+            self._short = _note((self._digest,))
+            self._full = _note((self._digest, name, own.sections))
 
     def accepts(self, frame: DecodedFrame, tick: int) -> bool:
         """Read the fingerprint in a frame that the inbox has accepted, and return whether the frame may be used."""
         report, sender = _report_in(frame, self._digest), int(frame.sender)
         if report is not None and report.digest != self._digest:
-            self._differences[sender] = self._difference(self._differences.get(sender), report, sender, tick)
-            return False
+            if not report.digest.startswith(self._required):
+                self._differences[sender] = self._difference(self._differences.get(sender), report, sender, tick)
+                return False
+            self.other_site = tick
+            self._site_difference = self._difference(self._site_difference, report, sender, tick)
         known = self._differences.get(sender) if self._differences else None
         if known is None:
             return True
@@ -92,7 +117,7 @@ class WorldCheck:
 
     def _differing(self, data: bytes) -> DecodedFrame | None:
         """Decode a frame only if it has another fingerprint: a robot on a shared medium receives each of its own."""
-        if _MARK not in data or self._digest in data:
+        if _MARK not in data or self._required in data:
             return None
         try:
             return decode_frame(data)
@@ -101,7 +126,7 @@ class WorldCheck:
 
     def _suspect(self, frame: DecodedFrame, tick: int) -> None:
         report = _report_in(frame, self._digest)
-        if report is not None and report.digest != self._digest:
+        if report is not None and not report.digest.startswith(self._required):
             self._unverified = self._difference(self._unverified, report, -1, tick)
 
     def _difference(self, known: _Difference | None, report: FingerprintNote, sender: int, tick: int) -> _Difference:
@@ -117,13 +142,18 @@ class WorldCheck:
 
     def update(self, tick: int) -> None:
         """Forget silent senders. Call it after this tick's frames."""
-        if not self._differences and self._hold is None and self._unverified is None:
+        site = self._site_difference
+        if not self._differences and self._hold is None and self._unverified is None and site is None:
             return
         patience = self._config.lost_after
         self._differences = {
             sender: known for sender, known in self._differences.items() if abs(tick - known.heard) <= patience
         }
         self._hold = self._differences[min(self._differences)].hold if self._differences else None
+        if site is not None and abs(tick - site.heard) > patience:
+            self._site_difference = None
+        elif site is not None and not self.is_site_known:
+            self._hold = self._hold or site.hold
         if self._unverified is not None and abs(tick - self._unverified.heard) > patience:
             self._unverified = None
 
@@ -137,11 +167,11 @@ class WorldCheck:
 
     def urgent(self, is_out: bool) -> tuple[Raw, ...]:
         """Return the note that this tick's frame must carry. `is_out`: the robot has finished its start-up."""
-        return () if is_out and self._hold is None else self._short
+        return () if is_out and self._hold is None and self._site_difference is None else self._short
 
     def spare(self, tick: int) -> tuple[Raw, ...]:
         """Return the note with all sections if it is due, for the space that is left in this tick's frame."""
-        is_asked = self._hold is not None or self._unverified is not None
+        is_asked = self._hold is not None or self._unverified is not None or self._site_difference is not None
         return self._full if is_asked or (tick + self._config.index) % self._every == 0 else ()
 
 

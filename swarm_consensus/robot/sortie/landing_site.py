@@ -13,6 +13,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.utilities.arrays import Array, spatial
 
@@ -32,7 +33,7 @@ class LandingSite:
         me = config.roster[config.index]
         self._clearance: float = planner.clearance  # m, from walls and the fence
         self._step = me.radius + me.reach + me.localisation[0]  # m
-        self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
+        self._walls = PerSite(config, lambda: shapely.STRtree([shapely.Polygon(e.polygon) for e in config.obstacles]))
         self._aimed = (0.0, 0.0)  # m
         self._preferred = (0.0, 0.0)  # that point, or on a return the nearest one outside the regions of lost robots
         self.spot = (0.0, 0.0)
@@ -128,7 +129,7 @@ class LandingSite:
         """Return whether a point, m, is clear of obstacles and closed areas, and inside the fence or `ordered` one."""
         point, least = shapely.Point(place), self._clearance - NOISE
         corners = self._geofence.corners if ordered else self._config.fence
-        if len(self._walls.query(point, predicate="dwithin", distance=least)) or self._planner.closed_at(*place):
+        if len(self._walls().query(point, predicate="dwithin", distance=least)) or self._planner.closed_at(*place):
             return False
         if not len(corners):
             return True

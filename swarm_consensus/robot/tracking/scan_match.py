@@ -10,6 +10,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.utilities.arrays import Array
 
@@ -26,7 +27,7 @@ class ScanMatch:
         self._config, vehicle = config, config.vehicle
         # m; without a bound on the position error, the tracking error bound covers it
         self.error: float = vehicle.localisation[0] or vehicle.tracking
-        self._walls = shapely.STRtree([shapely.Polygon(each.polygon) for each in config.walls])
+        self._walls = PerSite(config, lambda: shapely.STRtree([shapely.Polygon(e.polygon) for e in config.walls]))
 
     def confirms(self, scan: Scan) -> bool:
         """Return whether most returns of a scan lie on known walls, and hardly a beam passes through one."""
@@ -57,7 +58,7 @@ class ScanMatch:
     def _hit(self, starts: Array, ends: Array, height: float) -> NDArray[np.bool_]:
         """Return which segments, between complex points in m, meet a known wall that is higher than `height`, m."""
         points = np.stack((starts, ends), axis=1)
-        lines, walls = self._walls.query(shapely.linestrings(points.real, points.imag), predicate="intersects")
+        lines, walls = self._walls().query(shapely.linestrings(points.real, points.imag), predicate="intersects")
         hit = np.zeros(len(starts), dtype=bool)
         hit[lines[[self._config.walls[wall].height > height for wall in walls.tolist()]]] = True
         return hit

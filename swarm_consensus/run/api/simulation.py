@@ -45,6 +45,8 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from swarm_consensus.run.api.tasks import TaskRequests
+    from swarm_consensus.scenario import Scenario
+    from swarm_consensus.systems.site_updates.public import SiteAdministrator, SiteUpdate
     from swarm_consensus.systems.tasks.public import TaskAction, TaskRow
 
 Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
@@ -201,7 +203,18 @@ class Simulation(Replayable):
     0
     """
 
-    _REBUILT = ("_journal", "_steering", "_loop", "_requests", "_engine", "_release", "_record", "_gui", "state")
+    _REBUILT = (
+        "_administrator",
+        "_journal",
+        "_steering",
+        "_loop",
+        "_requests",
+        "_engine",
+        "_release",
+        "_record",
+        "_gui",
+        "state",
+    )
     _gui = False
 
     def __init__(
@@ -241,6 +254,7 @@ class Simulation(Replayable):
             raise
         self._options, self._engine, self._release = options, engine, release
         self._record = RunRecord(options, engine, disks)
+        self._administrator: SiteAdministrator | None = None
         self._wall, self._is_closed = 0.0, False  # s spent in ticks
         self.state = state_of(self._loop, [None] * len(engine.robots))
 
@@ -387,6 +401,28 @@ class Simulation(Replayable):
         self._tasks.order(action, robot_index(robot, "robot is", self.state.names))
         self._journal.add((action, robot))
 
+    def update_site(self, world: WorldSource, *, signed_by: str | None = None) -> SiteUpdate:
+        """Change the site of the running fleet to that of another world, as ``swarm fleet update`` does.
+
+        The robots take it over during the next steps. Once it is in force, the simulated walls, doors and docks change
+        too, and ``status.site_version`` rises. `signed_by` names an operator; by default the first administrator.
+
+        Raises
+        ------
+        InputError
+            If the world is invalid, changes the fleet's settings or shuts a robot in, or if the signer lacks the right.
+        """
+        self._require_running()
+        return self._update_site(resolve(replace(self._options, world=world)), signed_by)
+
+    def _update_site(self, wanted: Scenario, signed_by: str | None) -> SiteUpdate:
+        from swarm_consensus.systems.site_updates.public import SiteAdministrator  # noqa: PLC0415 - few runs need it
+
+        self._administrator = self._administrator or SiteAdministrator(self._engine, self.state.status)
+        update = self._administrator.update(wanted, signed_by)
+        self._journal.add(("_update_site", wanted, signed_by))
+        return update
+
     def tasks(self) -> list[TaskRow]:
         """Return the open tasks, the last 100 that have ended, and those that have not reached the log."""
         return self._tasks.rows()
@@ -449,7 +485,7 @@ class Simulation(Replayable):
         """
         if self._engine.tick == 0:
             raise SwarmError("there is nothing to plot before the first step; call step() or run()")
-        figures = figures_of(self._record.scenario, self.verdict(), self.series())
+        figures = figures_of(self._record.scenario, self.verdict(), self.series(), site=self._record.last_site)
         return write_figures(figures, Path(folder), file_format)
 
     def plot(self, axes: Axes | None = None) -> Axes:

@@ -16,6 +16,7 @@ from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.operators.public import CommandSpec, GroundStations, Order, SimulatedStation, order
 from swarm_consensus.systems.shared_log.public import LogComponent
+from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.public import (
     KEPT,
     ExecutorAnswer,
@@ -84,13 +85,19 @@ class TaskRequests:
         agent = max(agents, key=lambda each: _part(each, LogComponent).log_node.state.log.applied)
         return _part(agent, TasksComponent).board
 
+    @property
+    def _validator(self) -> TaskValidator:
+        """That of the robot with the latest site."""
+        newest = max(self._loop.agents, key=lambda each: each.parts.site.version)
+        return _part(newest, TasksComponent).validator
+
     def submit(self, content: Mapping[str, Any]) -> Mapping[str, Any]:
         """Queue a task, and return it as plain values."""
         try:  # tuples and arrays become lists
             content = msgspec.json.decode(msgspec.json.encode(content, enc_hook=lambda each: each.tolist()))
         except (*UNREADABLE, TypeError, AttributeError) as error:
             raise InputError([f"a task must be a dictionary of text, numbers and lists: {error}"]) from None
-        validator, board = _part(self._loop.agents[0], TasksComponent).validator, self._board
+        validator, board = self._validator, self._board
         spec = validator.spec(content)
         task = validator.parse(spec)
         if any(each.name == task.name for each in self._loop.engine.scenario.tasks):
@@ -113,7 +120,7 @@ class TaskRequests:
     def redirect(self, name: str, to: str | Sequence[float]) -> None:
         if not isinstance(name, str) or name not in (*self._board.named, *[each.name for each in self._pending]):
             raise InputError([f"no open task is named {name!r}{nearest(str(name), self._board.named)}"])
-        validator = _part(self._loop.agents[0], TasksComponent).validator
+        validator = self._validator
         moved = validator.redirection({"name": name, "place" if isinstance(to, str) else "at_m": to})
         self._pending.append(_TaskRequest(name, moved=moved))
 

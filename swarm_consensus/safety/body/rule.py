@@ -75,11 +75,7 @@ class BodyRule:
         self.floor = SeenFloor(vehicle.scanners, 2.0 * clearance + _LOOKOUT) if vehicle.scanners else None
         self.momentum = Momentum(vehicle, config.period)
         self._clearance = clearance
-        self._team_floor = team_floor
-        self._map = decomposed(config.obstacles, config.fence)
-        self._obstacles = len(config.obstacles)
-        self._inside = shapely.Polygon(config.fence)
-        self._station_of = cache(lambda corridor: StationSurface(corridor, vehicle, self.shape, self._map))
+        self.follow_site(config, team_floor)
         self._pose: tuple[complex, float] | None = None
         self._error = 0.0  # m, of the position beyond the world file's bound
         self._is_placed = True  # and nothing is known about the place yet
@@ -90,6 +86,13 @@ class BodyRule:
         self.creeps = uses_passages
         self.is_fenced = False
         self.station: StationSurface | None = None
+
+    def follow_site(self, config: SafetyConfig, team_floor: shapely.Geometry | None) -> None:
+        self._team_floor = team_floor
+        self._map = decomposed(config.obstacles, config.fence)
+        self._obstacles = len(config.obstacles)
+        self._inside = shapely.Polygon(config.fence)
+        self._station_of = cache(lambda corridor: StationSurface(corridor, config.vehicle, self.shape, self._map))
 
     @property
     def is_checking(self) -> bool:

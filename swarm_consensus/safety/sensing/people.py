@@ -57,7 +57,7 @@ class PeopleLimit:
         self._speeds: list[float] = speeds.tolist()
         self._needs: list[float] = (self._walk * (ahead + slowing) + speeds * ahead).tolist()  # m, with a new scan
         self._vehicle = vehicle
-        self._walls = WallReturns(config) if config.walls else None
+        self._walls = WallReturns(config)
         # s; younger scans count as this old, so that the limit does not pulse with each scan
         self._least_age: float = 1.0 / min([model.rate for model in vehicle.scanners]) + config.period
         self._tail: Vector = (0.0, 0.0, 0.0)  # m/s
@@ -72,7 +72,7 @@ class PeopleLimit:
 
     def explained(self, scan: Scan, radius: float) -> list[bool]:
         """Return for each beam whether it ends on a wall of the map within `radius`, m; empty without walls."""
-        if self._walls is None:
+        if self._walls.is_empty:
             return []
         beams: list[bool] = self._walls.among(scan, 1.5 * radius).tolist()
         return beams

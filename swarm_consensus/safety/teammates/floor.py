@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from functools import reduce
 
 import numpy as np
 import shapely
@@ -32,11 +33,17 @@ _AXES = np.array([(math.cos(angle), math.sin(angle)) for angle in np.arange(4) *
 
 def own_floor(config: SafetyConfig, model: TeammateModel) -> shapely.Geometry:
     """Return where this robot's measured centre must be, so that the true one is on every teammate's floor."""
-    vehicle = config.vehicle
-    wide = _mapped_space(config).buffer(-(vehicle.radius + vehicle.uncertainty + ODOMETRY_NOISE + SLIP))
-    floor = wide.union(_narrow_places(config, model, vehicle.footprint is None))
+    vehicle, sites = config.vehicle, _sites_of(config, model)
+    inset = vehicle.radius + vehicle.uncertainty + ODOMETRY_NOISE + SLIP
+    wide = reduce(shapely.intersection, [_mapped_space(site).buffer(-inset) for site, _ in sites])
+    floor = wide.union(reduce(shapely.intersection, [_narrow_places(*e, vehicle.footprint is None) for e in sites]))
     shapely.prepare(floor)
     return floor
+
+
+def _sites_of(config: SafetyConfig, model: TeammateModel) -> list[tuple[SafetyConfig, TeammateModel]]:
+    """During an update, a robot keeps to what both sites allow, and expects teammates wherever either allows them."""
+    return [(site, site.teammates or model) for site in config.joint] or [(config, model)]
 
 
 def _mapped_space(config: SafetyConfig) -> shapely.Geometry:
@@ -56,20 +63,23 @@ class TeammateFloor:
 
     def __init__(self, config: SafetyConfig, model: TeammateModel) -> None:
         vehicle, largest = config.vehicle, max(shape.radius for shape in model.shapes)
-        inside, own = _mapped_space(config), vehicle.uncertainty
+        sites, own = _sites_of(config, model), vehicle.uncertainty
+        spaces = [_mapped_space(site) for site, _ in sites]
+        inside = reduce(shapely.union, spaces)
         theirs = max(peer.localisation[0] for peer in config.roster)
         depth = own + theirs + overrun(vehicle)  # m, by which a body may seem to be inside a station
         self._mapped: dict[TeammateShape, shapely.Geometry] = {}
         for shape in model.shapes:
-            narrow = _narrow_places(config, model, shape.inner == shape.radius)
+            narrow = reduce(shapely.union, [_narrow_places(*site, shape.inner == shape.radius) for site in sites])
             narrow = narrow.buffer(own + theirs + ODOMETRY_NOISE + SLIP, join_style="mitre")
             narrow = narrow.intersection(inside.buffer(depth - shape.inner, quad_segs=2))
             self._mapped[shape] = inside.buffer(own - shape.radius, quad_segs=2).union(narrow)
         self.covered = {shape: floor.buffer(shape.solid, join_style="mitre") for shape, floor in self._mapped.items()}
         self._inside = inside.buffer(own, quad_segs=2)
-        self._stations = _narrow_places(config, model, True).buffer(2.0 * largest)  # where robots keep no gap
+        corridors = reduce(shapely.union, [_narrow_places(*site, True) for site in sites])
+        self._stations = corridors.buffer(2.0 * largest)  # where robots keep no gap
         error = max([NOISE, *[each.error for each in vehicle.scanners]])
-        self._unmapped = inside.buffer(-own - error, quad_segs=1)  # other returns add nothing
+        self._unmapped = reduce(shapely.intersection, spaces).buffer(-own - error, quad_segs=1)  # others add nothing
         shapely.prepare([self._stations, self._unmapped, *self.covered.values()])
         self._vehicle = vehicle
         self._uses_scans = config.people is None

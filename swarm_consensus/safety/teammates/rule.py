@@ -62,6 +62,8 @@ class TeammateRule:
         The hiding place that limits the speed in this tick, if the scans do.
     horizon
         The gap from which a teammate does not slow the robot, m.
+    doubts_site
+        Set it while teammates may obey a later site than this robot. Its scans then allow no motion.
     """
 
     def __init__(self, config: SafetyConfig, model: TeammateModel, perception: Perception) -> None:
@@ -88,6 +90,12 @@ class TeammateRule:
         self.horizon = own + max(model.ratio * own, earlier / model.ratio, RESERVE * model.speed * model.window) + SPARE
         perception.least_range = self.horizon + vehicle.radius
         self._floor = TeammateFloor(config, model)
+        self.doubts_site = False
+
+    def follow_site(self) -> None:
+        assert self._config.teammates is not None
+        self._floor = TeammateFloor(self._config, self._config.teammates)
+        self._scanned = None, self._scanned[1]
 
     @property
     def limit(self) -> float:
@@ -149,7 +157,8 @@ class TeammateRule:
             self._pace = math.inf
         elif not off_floor:
             self._allow(gap, now)
-            if views and all(gaps.get(robot, math.inf) >= self.horizon for robot in self.visibility.invisible):
+            has_floor = bool(views) and not self.doubts_site
+            if has_floor and all(gaps.get(robot, math.inf) >= self.horizon for robot in self.visibility.invisible):
                 nearest = self._nearest_by_scans(views, is_located, creeps)
                 self._allow(nearest.gap, sweep_times(views, config.vehicle)[0])
                 self.nearest = nearest if gap <= max(nearest.gap, 0.0) < self.horizon else None

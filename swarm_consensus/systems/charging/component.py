@@ -23,6 +23,7 @@ from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
@@ -36,7 +37,11 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.utilities.arrays import Array
 
 
-class ChargingComponent(SystemComponent):
+def _outline(config: DockConfig) -> list[object]:
+    return [(dock.name, dock.place, dock.reach, dock.power, dock.spots.tolist()) for dock in config.docks]
+
+
+class ChargingComponent(SystemComponent, SiteFollower):
     """The docks arbitrate on their own; see `with_log` for leases from the replicated log."""
 
     priority = Priority.ALWAYS
@@ -58,8 +63,9 @@ class ChargingComponent(SystemComponent):
         """Register the permits with the replicated log, and return a component that takes its leases from there."""
         log = robot.components.find(LogComponent)
         assert log is not None
-        log.machines[PERMITS] = semaphores = Semaphores(config.counts)
-        log.clients[PERMITS] = DockPermits(robot.config.index, config, semaphores)
+        log.machines[PERMITS] = semaphores = Semaphores(config.counts, stated=True)
+        log.clients[PERMITS] = permits = DockPermits(robot.config.index, config, semaphores)
+        permits.states_permits = True
         return cls(None, robot)
 
     def complete(self) -> None:
@@ -80,6 +86,22 @@ class ChargingComponent(SystemComponent):
         )
         self._fence = robot.geofence.corners
         self._excursion = DockExcursion(robot, self.charging)
+
+    def follow_site(self, settings: DockConfig, robot: RobotContext, is_new_map: bool) -> None:
+        """Plan anew. A robot keeps its permit for a dock that remains, as after a restart."""
+        rights = self.charging.rights
+        is_new = _outline(settings) != _outline(rights.config)
+        if is_new:
+            assert isinstance(rights, DockPermits), "docks that arbitrate on their own cannot change"
+            assert isinstance(rights.semaphores, Semaphores)
+            for queue, count in settings.counts.items():
+                rights.semaphores.add(queue, count)
+            rights.configure(settings)
+            rights.wanted = None
+            self.errand = ChargingTask(closed=tuple(range(len(settings.docks))))
+        if is_new or is_new_map:
+            self._robot = robot
+            self.complete()
 
     def _permits(self) -> DockPermits:
         log = self._robot.components.find(LogComponent)

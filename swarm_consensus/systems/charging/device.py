@@ -24,7 +24,7 @@ from swarm_consensus.robot.devices import Voice, dock_device, plain
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import verifier_of, voice_of
-from swarm_consensus.simulation.device import Device, Now
+from swarm_consensus.simulation.device import Device, Now, SiteDevice
 from swarm_consensus.systems.charging.charging_task import TOPIC, Token
 from swarm_consensus.systems.charging.configuration import claims_of
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
@@ -166,7 +166,7 @@ class _DockStation:
         return True
 
 
-class Docks(Device):
+class Docks(SiteDevice):
     """All docks of a world. `ears` verifies frames; `arbiters` is empty if tokens come from the log."""
 
     def __init__(
@@ -178,6 +178,15 @@ class Docks(Device):
         self._stations = [_DockStation(dock, arbiter) for dock, arbiter in zip_longest(docks, arbiters)]
         for station in self._stations:
             station.start()
+
+    def follow_site(self, world: Scenario) -> None:
+        """A dock that remains keeps its fencing tokens."""
+        known = {station.dock.name: station for station in self._stations}
+        self._stations = [known.get(dock.name) or _DockStation(dock, None) for dock in world.docks]
+        for station, dock in zip(self._stations, world.docks, strict=True):
+            if dock.name not in known or station.dock != dock:
+                station.dock = dock
+                station.start()
 
     @property
     def stored(self) -> dict[str, dict[int, int]]:

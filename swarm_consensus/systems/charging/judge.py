@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.drawing import Plot, time_axes
-from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, at_most
+from swarm_consensus.evaluation.judge import Expectation, Judge, SiteJudge, Tell, at_most
 from swarm_consensus.evaluation.plots import BLUE, Series, per_robot, threshold
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -99,13 +99,14 @@ class _OrphanedLease:
     since: float  # s
 
 
-class DockJudge(Judge):
+class DockJudge(SiteJudge):
     """Tracks docks and patrol points, and reports events through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._scenario, self._tell = scenario, tell
         self._names = tuple(robot.name for robot in robots)
         self.on = Column(len(scenario.docks))  # per tick: number of robots on each dock
+        self._docks = scenario.docks  # of the site in force; `on` keeps the columns of the first
         self.most_over = 0  # largest excess over a dock's capacity
         self.over: str = ""  # when it occurred, and which robots
         self.stale = 0
@@ -145,10 +146,13 @@ class DockJudge(Judge):
                 self._permits[robot] = tuple(status.reports_of(Permit))
         self._held = {
             (dock.name, token): robot
-            for dock, sight in zip(self._scenario.docks, views, strict=True)
+            for dock, sight in zip(self._docks, views, strict=True)
             for robot, token in sight.held
         }
         self._see_reclaims(record)
+
+    def follow_site(self, world: Scenario, version: int) -> None:
+        self._docks = world.docks
 
     def _owned(self, robot: int) -> list[tuple[str, int]]:
         """Return a robot's claims according to the docks, or else the permits that it last reported."""
@@ -158,8 +162,9 @@ class DockJudge(Judge):
 
     def _see_docks(self, record: TickRecord, views: list[DockView]) -> None:
         rate = self._scenario.control.rate_hz
-        self.on.append([len(sight.on) for sight in views])
-        for dock, sight in zip(self._scenario.docks, views, strict=True):
+        counts = {dock.name: len(sight.on) for dock, sight in zip(self._docks, views, strict=True)}
+        self.on.append([counts.get(dock.name, 0) for dock in self._scenario.docks])
+        for dock, sight in zip(self._docks, views, strict=True):
             self.stale += sight.stale
             self.refused += len(sight.refused)
             for robot in sight.who:

@@ -26,20 +26,26 @@ class DockPermits(LeaseClient):
     """The permits that robot `own` wants and holds, according to its copy of the log. The planner sets `wanted`."""
 
     keeps_turn = True  # queues are first come, first served
+    states_permits = False  # set it if the machine is `Semaphores`, whose resources may then change
 
     def __init__(self, own: int, config: DockConfig, semaphores: Queues, *, final: bool = False) -> None:
         super().__init__(own, config.lease, semaphores, final=final, strict=False)
-        self.config = config
         # queues in which to wait or hold a permit; None while unknown after a start
         self.wanted: frozenset[str] | None = None
         self.charge = 1.0  # unused: the charge gives no priority
         self.elsewhere = False
+        self.configure(config)
+
+    def configure(self, config: DockConfig) -> None:
+        """Take over the docks of a site. Permits for any other queue are given back."""
+        self.config = config
         self._berths = dict(config.queues)
         self._queue_of = {dock: queue for queue, berths in config.queues for dock, _ in berths}
 
     def berth(self, queue: str, grant: PermitGrant) -> Berth:
-        """Return the slot of a permit."""
-        return self._berths[queue][grant.slot]
+        """Return the slot of a permit. One from before an update of the site may be beyond the last."""
+        berths = self._berths[queue]
+        return berths[grant.slot % len(berths)]
 
     def load(self, queue: str) -> float:
         """Return the number of holders and waiters per permit of a queue."""
@@ -67,7 +73,7 @@ class DockPermits(LeaseClient):
     def holders(self, dock: int) -> Iterator[PermitGrant]:
         """Yield the outstanding permits for a dock."""
         if (queue := self._queue_of.get(dock)) is not None:  # `count` can leave a dock without a permit
-            yield from (grant for grant in self._docks[queue].grants if self._berths[queue][grant.slot][0] == dock)
+            yield from (grant for grant in self._docks[queue].grants if self.berth(queue, grant)[0] == dock)
 
     def out(self) -> tuple[int, ...]:
         """Return the tokens of all outstanding permits."""
@@ -88,6 +94,9 @@ class DockPermits(LeaseClient):
 
     def _wants(self, queue: str) -> bool | None:
         return None if self.wanted is None else queue in self.wanted
+
+    def _permits(self, queue: str) -> int:
+        return len(self._berths.get(queue, ())) if self.states_permits else 0
 
     def _wants_exchange(self, queue: str) -> bool:
         return self.elsewhere

@@ -24,6 +24,7 @@ from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, trip_to, unreachable
@@ -104,7 +105,8 @@ class ExternalControl(SystemComponent):
         self._command: VelocityCommand | None = None  # None: stale
         self._commanded = -math.inf  # tick of the last command
         self._used = -math.inf  # last tick at which a command or a goal was in force
-        self._has_controller = any(each.is_controlled for each in robot.config.places.values())
+        config = robot.config
+        self._has_controller = PerSite(config, lambda: any(each.is_controlled for each in config.places.values()))
         self._plan: UserPlan | None = None
         self._trip: Trip | None = None
         self._arrived = False  # at its last goal
@@ -237,7 +239,7 @@ class ExternalControl(SystemComponent):
 
     def publications(self) -> Mapping[str, Sequence[str]]:
         """Ask the user's docking controller to drive, about twice a second while the robot waits for that."""
-        if not self._has_controller:
+        if not self._has_controller():
             return {}
         intents, context = self._robot.intents, self._context
         place = None if intents.driver is None else intents.winner.awaits_controller

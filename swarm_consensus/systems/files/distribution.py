@@ -15,17 +15,16 @@ from msgspec import Raw
 
 from swarm_consensus.agreement.activation import Activations, Announce, Whole, pack
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.network.frame import MTU, Note, packed
+from swarm_consensus.network.frame import Note
 from swarm_consensus.network.gossip import FileChunk, FileOffer, Message, Pace, Transfer, unpack
-from swarm_consensus.network.gossip import pack as pack_message
 from swarm_consensus.network.manifest import BundleFault, Manifest, check
+from swarm_consensus.network.outbox import Outbox
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.systems.files.status import BundleStatus
 
 TOPIC = "bundle"  # of the notes, and name of the state machine
 REFUSED = 64  # rejected manifests that are remembered, so that they are not verified again
-OUTBOX = 8  # messages that wait for space in a frame
 NEIGHBOUR_TIMEOUT = 40  # ticks without a message after which no more chunks are requested from a neighbour
 REPORT_S = 30  # s between two reports of rejected manifests
 WAITING = 8  # maximum pending reports
@@ -59,15 +58,12 @@ class FileDistribution:
         activations: Activations,
         ask: Callable[[bytes], bool],
     ) -> None:
-        self.sent = 0  # bytes
         self.refusals: dict[Manifest, str] = {}  # recently rejected manifests, with the reason
         self.transfer: Transfer | None = None
         self.resumed = 0  # chunks that were already on the disk
         self._own, self._fleet, self._config, self._rate = own, fleet, config, rate
         self._disk, self._activations, self._ask = disk, activations, ask
-        self._credit = 0  # bytes times rate
-        self._out: list[Message] = []
-        self._crowded_out = 0  # frames in a row that had no room for a message
+        self._outbox = Outbox(TOPIC, config.bytes_s, rate)
         self._last_seen: dict[int, int] = {}  # by neighbour: tick of its last message
         self._tick = 0
         self._asked = -rate
@@ -100,7 +96,8 @@ class FileDistribution:
                 self._reports.append(manifest)
             return
         self.resumed = 0 if data is not None else self.transfer.chunks
-        self._out, self._digest = [], ""
+        self._outbox.clear()
+        self._digest = ""
 
     def _is_announced(self, manifest: Manifest) -> bool:
         """Return whether the log has accepted a bundle, which means that its signer was a commander then."""
@@ -135,8 +132,7 @@ class FileDistribution:
 
     def act(self, tick: int) -> None:
         """Advance to a tick, and propose any due command to the log."""
-        passed = max(tick - self._tick, 0)
-        self._credit = min(self._credit + passed * self._config.bytes_s, MTU * self._rate)
+        self._outbox.elapse(max(tick - self._tick, 0))
         is_next_second = tick // self._rate != self._tick // self._rate
         self._tick = tick
         if is_next_second:
@@ -185,28 +181,16 @@ class FileDistribution:
         """Return the messages for this tick's frame, within `room` bytes and the byte budget."""
         if self.transfer is None:
             return ()
-        serves = not any(isinstance(message, FileChunk) for message in self._out)
-        self._out = [*self._out, *self.transfer.tick(serves)][-OUTBOX:]
-        notes: list[Raw] = []
-        lacks_room = has_chunk = False
-        for message in list(self._out):
-            note = packed(Note(TOPIC, Raw(pack_message(message))))
-            if len(note) > room:
-                lacks_room = True
-            elif len(note) <= self._credit // self._rate:
-                room -= len(note)
-                self._out.remove(message)
-                self._credit -= len(note) * self._rate
-                self.sent += len(note)
-                notes.append(note)
-                has_chunk = has_chunk or isinstance(message, FileChunk)
-        self._crowded_out = self._crowded_out + 1 if lacks_room and not has_chunk else 0
-        return tuple(notes)
+        return self._outbox.take(self.transfer.tick(not self._outbox.has_chunk), room)
+
+    @property
+    def sent(self) -> int:
+        """The bytes of all notes so far."""
+        return self._outbox.sent
 
     @property
     def is_crowded_out(self) -> bool:
-        """Whether the robot's other messages have left no room for a chunk for a second."""
-        return self._crowded_out >= self._rate
+        return self._outbox.is_crowded_out
 
     def status(self, names: Sequence[str]) -> BundleStatus | None:
         """Return the bundle's status, with robot names; None if this robot knows of no bundle."""

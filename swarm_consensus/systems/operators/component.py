@@ -17,6 +17,7 @@ from swarm_consensus.robot.admission.taken_out import TakenOutRobots
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.census import bits_of
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
@@ -47,7 +48,7 @@ class OperatorConfig:
     behaviour: str = ""  # the mission's
 
 
-class OperatorsComponent(SystemComponent):
+class OperatorsComponent(SystemComponent, SiteFollower):
     """Needs the replicated log and authentication."""
 
     source = Source.ORDER
@@ -62,7 +63,7 @@ class OperatorsComponent(SystemComponent):
         # a robot that restarts or starts anywhere is behind even with an empty disk
         held = log.storage.load()
         behind = config.start is None or bool(held.entries or held.snapshot.index)
-        sense = OrderValidator(config, settings.goals, settings.sites, settings.behaviour)
+        sense = self.validator = OrderValidator(config, settings.goals, settings.sites, settings.behaviour)
         largest = log.config.settings.message_bytes
         self.desk = OrderDesk(
             config,
@@ -96,6 +97,20 @@ class OperatorsComponent(SystemComponent):
         self._goal = OrderedGoal(robot, resumes=behind)
         self._rulings = RecentRulings(self.desk.machine, config.rate)
         log.anew += [self.open_journal, self._goal.forget]
+        self.follow_site(settings, robot, False)
+
+    def follow_site(self, settings: OperatorConfig, robot: RobotContext, is_new_map: bool) -> None:
+        """Replicas may have different sites, so the robot that proposes an order checks it against its own."""
+        present, machine = (
+            OrderValidator(robot.config, settings.goals, settings.sites, settings.behaviour),
+            self.desk.machine,
+        )
+
+        def objection(order: Order) -> str:
+            present.fleet = self.validator.fleet
+            return "" if self.validator.knows_site() else present(order, machine.standing)
+
+        self.desk.site_objection = objection
 
     def open_journal(self) -> None:
         """Open the journal that belongs to the stored log."""

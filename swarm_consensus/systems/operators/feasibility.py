@@ -19,6 +19,7 @@ from swarm_consensus.errors import nearest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.config import Peer
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
@@ -136,9 +137,14 @@ class Feasibility:
             where = f"{apart:.2f} m from" if apart else "inside"
             yield f"is {where} {what}: {name} must stay {_up(size.clearance):g} m from it{climb}"
 
-    @cached_property
+    @property
     def _obstacles(self) -> shapely.STRtree:
-        return shapely.STRtree([shapely.Polygon(wall.polygon) for wall in self._config.obstacles])
+        return self._tree()
+
+    @cached_property
+    def _tree(self) -> PerSite[shapely.STRtree]:
+        config = self._config
+        return PerSite(config, lambda: shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles]))
 
 
 def unknown_zone(name: str, known: Sequence[str]) -> str:

@@ -228,13 +228,22 @@ class OrderValidator:
     def __init__(
         self, config: AgentConfig, goals: Array = NOWHERE, sites: Array = NOWHERE, behaviour: str = ""
     ) -> None:
-        self._bounds = [(float(x), float(y)) for x, y in config.fence]
+        self._site_bounds = [(float(x), float(y)) for x, y in config.fence]
+        self.knows_site: Callable[[], bool] = lambda: True  # False: only an objection can deny an order for the site
         self._altitude = config.altitude
         self._goals = [(float(x), float(y)) for x, y in goals]
-        self._sites = [(float(x), float(y)) for x, y in sites]
+        self._site_places = [(float(x), float(y)) for x, y in sites]
         self.fleet = fleet_of(config)  # on a robot, `Commands` replaces it with the one in the log
         # plugins are excluded, since they may differ between robots
         self._behaviours = sorted({*SHIPPED, behaviour or config.task.behaviour})
+
+    @property
+    def _bounds(self) -> list[tuple[float, float]]:
+        return self._site_bounds if self.knows_site() else []
+
+    @property
+    def _sites(self) -> list[tuple[float, float]]:
+        return self._site_places if self.knows_site() else []
 
     def __call__(self, given: Order, standing: Mapping[str, StandingOrder] = MappingProxyType({})) -> str:
         """Return why an order is infeasible given the orders in force, by subject, or ''."""

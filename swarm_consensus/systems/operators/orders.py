@@ -238,6 +238,7 @@ class OrderDesk:
         self.is_apart = False  # it holds a territory, or is in a dead spot
         self.release_objection: Callable[[Order], str] = lambda _: ""  # why a `release` is impossible, or ''
         self.free_objection: Callable[[Order], str] = lambda _: ""  # likewise for a `free`
+        self.site_objection: Callable[[Order], str] = lambda _: ""  # likewise for any, on a site that was updated
         self.leads = False  # whether this robot is the leader of its log
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
@@ -374,6 +375,8 @@ class OrderDesk:
         """Return the fields of an `Objection`; its reason is '' if there is none."""
         checks = {RELEASE: self.release_objection, **dict.fromkeys(DELEGATED, self.machine.delegate.objection)}
         why, fence = checks.get(body.action, self._feasibility)(body), self.machine.standing.get("fence")
+        if not why and body.action not in checks:
+            why = self.site_objection(body)
         if not why and body.action == FREE:
             why = self.free_objection(body)
         if not why and fence is not None and isinstance(args := args_of(fence.order), Fence):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Literal, TypeAlias
 
@@ -139,6 +139,9 @@ class StationCheck:
         return {name: parts for entry, (_, parts) in entries for name in names_of(entry)}
 
 
+OrderParser: TypeAlias = Callable[[Sequence[str], Sequence[str]], Body]
+
+
 @dataclass(frozen=True, slots=True)
 class OperatorStation:
     """A ground station's signing key, swarm name and verifier for the robots' frames."""
@@ -148,9 +151,10 @@ class OperatorStation:
     ears: FrameVerifier
     body: Body | None  # the request to send; None if there is none yet
     # parses an order and its addressees (robots or groups); raises InputError if they are invalid
-    asked: Callable[[Sequence[str], Sequence[str]], Body] = lambda *_: Order("look")
+    asked: OrderParser = lambda *_: Order("look")
     may_part: bool = False  # the world has ``control.apart_s``
     followers: Sequence[str] = ()  # robots that the mission sends after those that `body` sends away
+    parser_for: Callable[[Scenario], OrderParser] | None = None  # returns `asked` for the world with another site
 
 
 def desk(
@@ -194,7 +198,8 @@ def desk(
     scenario = scenario_file if isinstance(scenario_file, Scenario) else load(scenario_file)
     if not scenario.operators:
         raise InputError([f"nobody can give orders in '{scenario.name}': it has no section operators"])
-    config = agent_configs(scenario, place(scenario, np.random.default_rng(0)), equipped=False)[-1]  # knows all
+    robots = place(scenario, np.random.default_rng(0))
+    config = agent_configs(scenario, robots, equipped=False)[-1]  # knows all
     names = [peer.name for peer in config.roster]
     if robot and robot not in names:
         raise InputError([f"'{scenario.name}': no robot is named '{robot}'{nearest(robot, names)}"])
@@ -205,13 +210,16 @@ def desk(
         where, name = keys or key_files.folder(None), (swarm or scenario.name).encode()
         key = key_files.private_key(where, operator)
         trust, group = _trusted(names, where, name, seal)
-    check = StationCheck(scenario, config, is_simulated=seal == "simulated")
-    zones = [zone.name for zone in scenario.zones]
 
-    def asked(words: Sequence[str], to: Sequence[str]) -> Body:
+    def parser_for(world: Scenario) -> OrderParser:
+        knowing = config if world is scenario else agent_configs(world, robots, equipped=False)[-1]
+        return partial(parse, world, StationCheck(world, knowing, is_simulated=seal == "simulated"))
+
+    def parse(world: Scenario, check: StationCheck, words: Sequence[str], to: Sequence[str]) -> Body:
+        zones = [zone.name for zone in world.zones]
         if len(words) == 2 and words[0] in ZONE_ORDERS and words[1] not in zones:
             raise InputError([unknown_zone(words[1], zones)])
-        body = body_from(_located(words, scenario), names, lambda who: _identity(scenario, who, seal, keys), to)
+        body = body_from(_located(words, world), names, lambda who: _identity(scenario, who, seal, keys), to)
         if isinstance(body, Order) and (why := check(body)):
             raise InputError([why])
         sent = dated(body, 2**45) if isinstance(body, Order) else body
@@ -220,12 +228,12 @@ def desk(
             raise InputError([f"this takes {taken} bytes of the log, must be at most agreement.message_bytes, {most}"])
         return body
 
-    ears = FrameVerifier(trust, group, MemoryMarks())
+    ears, asked = FrameVerifier(trust, group, MemoryMarks()), parser_for(scenario)
     body, mission = asked(words, to) if words else None, scenario.mission
     sends = isinstance(body, Order) and body.action in ("goto", "route", "home") and body
     others = [each for index, each in enumerate(names) if sends and not concerns(sends, index)]
     followers = [each for each in others if follows_others(mission, each, mission.behaviour)]
-    return OperatorStation(key, name, ears, body, asked, bool(scenario.control.apart_s), followers)
+    return OperatorStation(key, name, ears, body, asked, bool(scenario.control.apart_s), followers, parser_for)
 
 
 def _located(words: Sequence[str], scenario: Scenario) -> Sequence[str]:

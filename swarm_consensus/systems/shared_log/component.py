@@ -114,6 +114,12 @@ class LogComponent(SystemComponent):
         self.machines[name] = guarded = GuardedMachine(name, machine)
         self._guarded.append(guarded)
 
+    def attach(self, machine: str, client: LogClient) -> None:
+        """Add the client of a shipped state machine, also to a running log."""
+        self.clients[machine] = client
+        if hasattr(self, "log_node"):
+            self.log_node.attach(machine, client)
+
     def submit(self, name: str, command: bytes) -> bool:
         """Propose a command for a registered machine; it is retried until it is committed or the robot restarts.
 

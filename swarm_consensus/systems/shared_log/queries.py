@@ -26,8 +26,8 @@ ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envel
 RADIO_ROOM = 760  # the same for a page that goes over the radio, whose packets are smaller
 PURPOSE = b"swarm told"
 
-# For "read", see `read_barrier`. The last three belong to the system of tasks.
-QueriedSection: TypeAlias = Literal["log", "state", "journal", "read", "tasks", "events", "task"]
+# For "read", see `read_barrier`. The next three belong to the system of tasks, and the last to updates of the site.
+QueriedSection: TypeAlias = Literal["log", "state", "journal", "read", "tasks", "events", "task", "site_content"]
 Seal: TypeAlias = Literal["identity", "group", "none", "simulated"]  # how a station authenticates the robots
 
 
@@ -38,7 +38,7 @@ class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
     robot: Member  # the robot being queried
     part: QueriedSection
     place: Count  # entry index, byte offset in the snapshot, journal line, event, or tick of a read
-    name: str = ""  # of a task
+    name: str = ""  # of a task, or the digest of a site
     room: Count = ROOM  # most bytes of payload
 
 

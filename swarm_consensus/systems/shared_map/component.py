@@ -19,6 +19,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.systems.shared_map.gossip import Gossip
@@ -37,7 +38,7 @@ _CONFIRMS = 128  # unpublished cells that are worth sending as a vote, although 
 _CONFIRMS_WALL = 10  # the same for occupied cells, which the vote counts, and which are mapped later if they are far
 
 
-class SharedMapComponent(SystemComponent):
+class SharedMapComponent(SystemComponent, SiteFollower):
     """Connects the robot's `SiteMap` to the gossip, with a budget in bytes/s, and saves the map at shutdown."""
 
     priority = Priority.REST
@@ -51,6 +52,9 @@ class SharedMapComponent(SystemComponent):
         self._jumps = JumpDetector(config)
         self._range = max([scanner.range for scanner in config.vehicle.scanners], default=0.0)
         self._withdrawals = self._review_due = 0
+
+    def follow_site(self, settings: int, robot: RobotContext, is_new_map: bool) -> None:
+        self._replica.keep_to(robot.config.fence)
 
     def grow(self) -> None:
         self._replica.grow(len(self._config.roster))

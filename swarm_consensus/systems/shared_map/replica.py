@@ -70,6 +70,10 @@ class MapReplica:
         self._stores = self._removals = math.inf  # left in this tick; a ground station has no ticks and no limit
         self._withdrawn: dict[Layer, History] = {}  # layers that still have tiles below their floor
         self.grow(count)
+        self.keep_to(fence)
+
+    def keep_to(self, fence: Array) -> None:
+        """Accept the tiles about a geofence, (m, 2) m."""
         corners = fence if len(fence) else np.array([[-1e7, -1e7], [1e7, 1e7]])
         reach = (corners.min(axis=0) - 1.0, corners.max(axis=0) + 1.0)  # a wall may stand just outside the fence
         self._low: list[int] = [math.floor(side / SIDE) for side in reach[0]]

@@ -21,6 +21,7 @@ from swarm_consensus.robot.failures import described
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario import LARGEST, Scenario
@@ -80,7 +81,7 @@ class TasksConfig:
         return [(round(spec.at_s * rate), self.validator.parse(spec)) for spec in specs if spec.name not in signed]
 
 
-class TasksComponent(SystemComponent):
+class TasksComponent(SystemComponent, SiteFollower):
     """The public methods may be called between two ticks. Those that can refuse raise `InputError`."""
 
     source = Source.TASK
@@ -125,6 +126,12 @@ class TasksComponent(SystemComponent):
     def complete(self) -> None:
         self.validator.site.workers  # noqa: B018 - a tick has no time to compute the free space
 
+    def follow_site(self, settings: TasksConfig, robot: RobotContext, is_new_map: bool) -> None:
+        if settings.validator is not self.validator:
+            self.validator = settings.validator
+            self._worker.follow_site(self.validator)
+            self._client.check_again()
+
     def _objection(self, task: StoredTask) -> str:
         """The validator does not know an added robot, which may be able to do the task."""
         config = self._robot.config
@@ -133,9 +140,13 @@ class TasksComponent(SystemComponent):
 
     def _recheck(self, entry: OpenTask) -> str | None:
         """A task whose check raises fails, so that it does not stop the robots again after each restart."""
+        site, served = self._robot.site, entry.parts[0].start if entry.task.stops else 0
+        if site is not None and site.is_outdated():
+            return None
         try:
             is_quick = self.validator.checks_for(entry.task).preparation(entry.task) is None
-            return self._objection(entry.task) if is_quick or self._worker.bidder.is_checked(entry) else None
+            rest = msgspec.structs.replace(entry.task, stops=entry.task.stops[served:])
+            return self._objection(rest) if is_quick or self._worker.bidder.is_checked(entry) else None
         except Exception as error:
             self._robot.components.errors.drop(f"task no. {entry.number}", error)
             return described(error)

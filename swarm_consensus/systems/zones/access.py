@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Final
 
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -27,7 +28,10 @@ class ZoneAccess:
 
     def __init__(self, robot: RobotContext, leases: ZoneLeases) -> None:
         self._zones = robot.config.zones
-        self._door_zones = [index for index, zone in enumerate(self._zones) if zone.door]
+        first = {zone.name: index for index, zone in reversed(list(enumerate(self._zones))) if zone.door}
+        # During an update a door may have two outlines. The first stands for both in requests.
+        self._door_of = {index: first[zone.name] for index, zone in enumerate(self._zones) if zone.door}
+        self._door_zones = sorted(first.values())
         self.leases = leases
         self.doors = DoorClient(self._zones, robot.config.rate)
         self.held: frozenset[int] = frozenset()
@@ -38,6 +42,10 @@ class ZoneAccess:
     def is_opening(self) -> bool:
         """Whether the robot waits for a door that may yet open."""
         return any(not (self.doors.is_open(door) or self.doors.stays_shut(door)) for door in self.doors.in_use)
+
+    def inherit(self, names: Container[str]) -> None:
+        """Note the doors that the robot may have left open."""
+        self.doors.left_open.update([door for door in self._door_zones if self._zones[door].name in names])
 
     def update(self, context: TickContext, touched: set[int], needed: set[int], near: set[int]) -> None:
         """Keep the zones that the body may touch, acquire the `needed` ones, and open the doors of those `near`."""
@@ -50,14 +58,20 @@ class ZoneAccess:
         self.held = frozenset([zone for zone in valid if zone in touched or not leases.is_crowded(zone, context)])
         is_complete = needed - touched <= self.held
         doors.left_open.update(filter(leases.is_inherited, self._door_zones))
-        for door in sorted(wanted.intersection(self._door_zones).union(doors.in_use)):
-            is_due = door in needed and is_complete and (door in near or doors.is_open(door))
-            doors.update(door, door in touched or is_due, leases.is_granted(door), leases.is_valid(door))
+        is_in, needs, is_near = map(self._doors_among, (touched, needed, near))
+        for door in sorted(self._doors_among(wanted).union(doors.in_use)):
+            is_due = door in needs and is_complete and (door in is_near or doors.is_open(door))
+            doors.update(door, door in is_in or is_due, leases.is_granted(door), leases.is_valid(door))
             if doors.stays_shut(door):
                 self.shut[door] = context.tick
             elif doors.is_open(door):
                 self.shut.pop(door, None)
         usable = self.held if is_complete else self.held & touched
-        self.permitted = frozenset([zone for zone in usable if not self._zones[zone].door or doors.is_open(zone)])
+        self.permitted = frozenset(
+            [zone for zone in usable if zone not in self._door_of or doors.is_open(self._door_of[zone])]
+        )
         leases.wanted = wanted.union(doors.in_use)
         leases.context = context
+
+    def _doors_among(self, zones: set[int]) -> set[int]:
+        return {self._door_of[zone] for zone in zones if zone in self._door_of}

@@ -16,6 +16,7 @@ from msgspec.structs import asdict, replace
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.go_to import GAIN
+from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
@@ -25,6 +26,7 @@ from swarm_consensus.robot.guidance.facing import turning_to
 from swarm_consensus.robot.planning.behaviour_target import behaviour_target
 from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent, VelocityConstraint
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
@@ -32,7 +34,8 @@ from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
 from swarm_consensus.systems.zones.coverage import ZoneCoverage
 from swarm_consensus.systems.zones.door_berth import DoorBerth
 from swarm_consensus.systems.zones.doors import ACTION, RESULT, TOPIC, DoorResult
-from swarm_consensus.systems.zones.leases import ZONES, ZoneLeases
+from swarm_consensus.systems.zones.leases import ZoneLeases
+from swarm_consensus.systems.zones.machine import ZONES, zone_machine
 from swarm_consensus.systems.zones.status import ZoneStatus
 from swarm_consensus.utilities.arrays import Array
 
@@ -51,27 +54,40 @@ _json_decoder = msgspec.json.Decoder(DoorResult)
 _packet_decoder = msgspec.msgpack.Decoder(DoorResult)
 
 
-class ZonesComponent(SystemComponent):
+class ZonesComponent(SystemComponent, SiteFollower):
     def __init__(self, _: None, robot: RobotContext) -> None:
         config, log = robot.config, robot.components.find(LogComponent)
+        self._devices = Devices(config.trust) if log is None else log.devices
+        self._every = max(round(EVERY_S * config.rate), 1)
+        self._tick = 0
+        self.access: ZoneAccess | None = None  # None if no zone has had a capacity
+        self._begin(robot)
+
+    def follow_site(self, settings: None, robot: RobotContext, is_new_map: bool) -> None:
+        """Go on as after a restart, but with the same leases. A door that is no longer needed is closed."""
+        if is_new_map:
+            doors = [] if self.access is None else [self._zones[door].name for door in self.access.doors.in_use]
+            self._begin(robot)
+            if self.access is not None:
+                self.access.inherit(doors)
+
+    def _begin(self, robot: RobotContext) -> None:
+        config, log = robot.config, robot.components.find(LogComponent)
         assert robot.zones is not None
-        assert robot.planner.zones is not None
         self._robot = robot
         self._zones = config.zones
         self._rule = robot.zones
-        self._traffic = robot.planner.zones
-        self._devices = Devices(config.trust) if log is None else log.devices
-        self.access: ZoneAccess | None = None  # None if no zone has a capacity
-        if log is not None and any(zone.capacity for zone in config.zones):
-            leases = ZoneLeases(robot, log.config.lock_lease)
-            log.machines[ZONES] = leases.machine
-            log.clients[ZONES] = leases
+        self._traffic = robot.planner.zones or ZoneTraffic(layout_of((), 1.0, 0.0, ()))  # an update removed them all
+        if self.access is not None:
+            self.access.leases.follow_site(robot)
+            self.access = ZoneAccess(robot, self.access.leases)
+        elif log is not None and any(zone.capacity for zone in config.zones):
+            leases = ZoneLeases(robot, log.config.lock_lease, zone_machine(log, config.zones))
+            log.attach(ZONES, leases)
             self.access = ZoneAccess(robot, leases)
         self._coverage = None if self.access is None else ZoneCoverage(config, self.access)
         self._approach = ZoneApproach(robot, self._traffic, self.access)
         self._berth = DoorBerth(config, self._traffic.layout)
-        self._every = max(round(EVERY_S * config.rate), 1)
-        self._tick = 0
         self._route: Array | None = None  # (k, 2) m, the path or the target of the source that last yielded to traffic
         self._pushed: dict[int, int] = {}  # by zone: last tick at which its border held a robot that has no path
         self._speeds: dict[int, float] = {}  # m/s, mean by odometry in each zone that the robot is in

@@ -16,9 +16,10 @@ from swarm_consensus.errors import try_decode
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.network.kinds import DOOR
 from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.identities import verifier_of, voice_of
-from swarm_consensus.simulation.device import Device, Now, Site
+from swarm_consensus.simulation.device import Now, Site, SiteDevice
 from swarm_consensus.systems.zones.doors import TOPIC, DoorAction, DoorResult
 from swarm_consensus.systems.zones.schema import DoorSpec
 
@@ -56,12 +57,11 @@ class SimulatedDoor:
         return action.action == "close" or self.opening == 1.0
 
 
-class DoorExecutor(Device):
+class DoorExecutor(SiteDevice):
     def __init__(self, site: Site) -> None:
         scenario = site.scenario
-        specs = {spec.zone: spec for spec in scenario.doors}
-        self._polygons = {zone.name: zone.polygon_m for zone in scenario.zones if zone.door}
-        self.doors = {name: SimulatedDoor(specs.get(name, DoorSpec(name))) for name in self._polygons}
+        self.doors: dict[str, SimulatedDoor] = {}
+        self.follow_site(scenario)
         self._verifier = verifier_of(scenario)
         self._voice = voice_of(scenario, EXECUTOR)
         self._rng = site.rngs["answers"]
@@ -69,6 +69,12 @@ class DoorExecutor(Device):
         self._access_points = access_points_of(scenario)
         self._period = 1.0 / scenario.control.rate_hz
         self._answers: list[tuple[int, DoorResult]] = []  # for the next tick, each with its robot
+
+    def follow_site(self, world: Scenario) -> None:
+        specs = {spec.zone: spec for spec in world.doors}
+        self._polygons = {zone.name: zone.polygon_m for zone in world.zones if zone.door}
+        added = {name: SimulatedDoor(specs.get(name, DoorSpec(name))) for name in self._polygons}
+        self.doors = {name: self.doors.get(name, door) for name, door in added.items()}
 
     def _shut(self) -> list[str]:
         return [name for name, door in self.doors.items() if door.opening < 1.0]

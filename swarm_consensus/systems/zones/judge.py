@@ -10,11 +10,12 @@ from typing import Any
 import numpy as np
 import shapely
 
-from swarm_consensus.evaluation.judge import Expectation, Judge, Tell, at_most
+from swarm_consensus.evaluation.judge import Expectation, SiteJudge, Tell, at_most
 from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.world import ZoneSpec
 from swarm_consensus.scenario.zones import capacity_of, speed_in
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.zones.device import ShutDoor
@@ -23,15 +24,15 @@ from swarm_consensus.systems.zones.status import ZoneStatus
 SPEED, CAPACITY, DOOR = "over_zone_speed", "over_zone_capacity", "door_contacts"
 
 
-class ZonesJudge(Judge):
+class ZonesJudge(SiteJudge):
     """A breach counts once for each robot and visit."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
-        self._zones = scenario.zones
+        self._zones: list[ZoneSpec] = []
+        self._since: list[int] = []  # by zone: the version of the site from which it is as it is
+        self._rules: set[str] = set()  # that have applied
         self._robots = robots
         self._tell = tell
-        self._polygons = [shapely.Polygon(zone.polygon_m) for zone in self._zones]
-        self._tree = shapely.STRtree(self._polygons)
         self._radii = np.array([robot.model.radius for robot in robots])
         self._visits: dict[tuple[int, int], set[str]] = {}  # by robot and zone: the rules that it has broken
         self._breaches: Counter[str] = Counter()
@@ -43,14 +44,33 @@ class ZonesJudge(Judge):
         self._waits: dict[int, float] = {}  # by robot: since when it waits for a zone, s
         self._longest_wait = 0.0  # s
         self._warnings: dict[int, tuple[str, ...]] = {}  # by robot
+        self.follow_site(scenario, 0)
+
+    def follow_site(self, world: Scenario, version: int) -> None:
+        """A new rule applies to the robots that have its version. One that is inside a new zone has not entered it."""
+        known = dict(zip(map(repr, self._zones), self._since, strict=True))
+        self._zones = world.zones
+        self._since = [known.get(repr(zone), version) for zone in world.zones]
+        self._polygons = [shapely.Polygon(zone.polygon_m) for zone in self._zones]
+        self._tree = shapely.STRtree(self._polygons)
+        self._visits = {}
+        self._farthest = {}
+        self._is_new = bool(version)
+        self._rules.update([SPEED] * any(zone.speed_m_s or zone.speed_share for zone in self._zones))
+        self._rules.update([CAPACITY] * any(map(capacity_of, self._zones)), [DOOR] * any(e.door for e in self._zones))
+
+    def _applies(self, record: TickRecord, robot: int, zone: int) -> bool:
+        status = record.status[robot]
+        return not self._since[zone] or (status is not None and status.site_version >= self._since[zone])
 
     def look(self, record: TickRecord) -> None:
         pairs = self._tree.query(shapely.points(record.truth.position[:, :2]), "dwithin", self._radii).T.tolist()
         inside = [(robot, zone) for robot, zone in pairs if robot not in record.off_site]
-        entered = [pair for pair in inside if pair not in self._visits]
+        entered = [pair for pair in inside if pair not in self._visits and not self._is_new]
+        self._is_new = False
         self._visits = {pair: self._visits.get(pair, set()) for pair in inside}
         shut = {door.zone for door in record.observed(ShutDoor)}
-        for robot, zone in inside:
+        for robot, zone in [pair for pair in inside if self._applies(record, *pair)]:
             spec, speed = self._zones[zone], fastest_speed(self._robots[robot].model, record.truth, robot)
             limit = speed_in(spec, self._robots[robot].speed)
             self._fastest = max(self._fastest, speed / limit)
@@ -61,7 +81,11 @@ class ZonesJudge(Judge):
         for robot, zone in entered:
             self._entries[self._zones[zone].name] += 1
             count = sum(other == zone for _, other in inside)
-            if 0 < capacity_of(self._zones[zone]) < count and robot not in record.carried:
+            if (
+                0 < capacity_of(self._zones[zone]) < count
+                and robot not in record.carried
+                and self._applies(record, robot, zone)
+            ):
                 self._breach(CAPACITY, record.time, robot, zone, f"is one of {count} robots in")
         self._follow_lanes(record, inside)
         self._read_statuses(record)
@@ -100,12 +124,7 @@ class ZonesJudge(Judge):
 
     def findings(self) -> Iterator[Expectation]:
         """The rules of zones are always expected to hold."""
-        applies = {
-            SPEED: any(zone.speed_m_s or zone.speed_share for zone in self._zones),
-            CAPACITY: any(map(capacity_of, self._zones)),
-            DOOR: any(zone.door for zone in self._zones),
-        }
-        for rule in filter(applies.get, applies):
+        for rule in [each for each in (SPEED, CAPACITY, DOOR) if each in self._rules]:
             yield from at_most(rule, 0, self._breaches[rule], self._first.get(rule, ""))
 
     def metrics(self) -> dict[str, Any]:

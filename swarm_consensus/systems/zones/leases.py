@@ -24,26 +24,38 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Stage
 
-ZONES: Final = "zones"  # the name of the state machine
 _BEYOND: Final = 0.05  # m, more than a robot keeps from a zone beyond its error bounds
 
 
 class ZoneLeases(LeaseClient):
-    """One robot's leases. Zones are given by their index. Set `wanted` and `context` in each tick."""
+    """One robot's leases. Zones are given by their index. Set `wanted` and `context` in each tick.
 
-    def __init__(self, robot: RobotContext, lease: LeaseSettings) -> None:
-        zones, teammates = robot.config.zones, robot.config.teammates
+    During an update of the site, both versions of a zone share one lease, with the lower capacity.
+    """
+
+    def __init__(self, robot: RobotContext, lease: LeaseSettings, machine: Semaphores) -> None:
+        teammates = robot.config.teammates
         self._unused = None if teammates is None else Grantor(lease)  # for grants that no robot can be using
         if teammates is not None:
             lease = replace(lease, lease_ticks=lease.lease_ticks + ceil(teammates.unheard * robot.config.rate))
-        self.machine = Semaphores({zone.name: zone.capacity for zone in zones if zone.capacity})
+        self.machine = machine
         super().__init__(robot.config.index, lease, self.machine, final=True, strict=False)
+        self.context: TickContext | None = None
+        self.follow_site(robot)
+
+    def follow_site(self, robot: RobotContext) -> None:
+        zones = robot.config.zones
         self._robot = robot
         self._names = [zone.name for zone in zones]
-        self._indices = {zone.name: index for index, zone in enumerate(zones)}
+        self._indices: dict[str, list[int]] = {}  # of the zones with a capacity, by name
+        for index, zone in enumerate(zones):
+            if zone.capacity:
+                self._indices.setdefault(zone.name, []).append(index)
+        self._capacities = {name: min(zones[e].capacity for e in each) for name, each in self._indices.items()}
+        for name, capacity in self._capacities.items():
+            self.machine.add(name, capacity)
         self._polygons = [shapely.Polygon(zone.corners) for zone in zones]
         self.wanted: set[int] | None = None  # None until the robot knows where it is
-        self.context: TickContext | None = None
 
     def act(self, leads: bool) -> None:
         super().act(leads)
@@ -110,8 +122,9 @@ class ZoneLeases(LeaseClient):
 
     def is_crowded(self, zone: int, context: TickContext) -> bool:
         """Return whether robots without a lease have taken the room of the holders, as after they were put down."""
-        place = self.machine.places[self._names[zone]]
-        return len(self._inside(zone, context) | {grant.robot for grant in place.grants}) > place.permits
+        name = self._names[zone]
+        holders = {grant.robot for grant in self.machine.places[name].grants}
+        return len(self._inside(zone, context) | holders) > self._capacities[name]
 
     def _inside(self, zone: int, context: TickContext) -> set[int]:
         """Return the other robots that were last in a zone. A `free` covers none that has been alive since."""
@@ -135,16 +148,19 @@ class ZoneLeases(LeaseClient):
         oldest = context.tick - (0 if teammates is None else ceil(teammates.unheard * self._robot.config.rate))
         return tuple(
             (name, self._robot.config.roster[robot].name)
-            for name, place in self.machine.places.items()
+            for name, indices in sorted(self._indices.items())
             for robot in sorted(
-                self._inside(self._indices[name], context)
-                | {grant.robot for grant in place.grants if not self._has_left(name, grant)}
+                {robot for zone in indices for robot in self._inside(zone, context)}
+                | {grant.robot for grant in self.machine.places[name].grants if not self._has_left(name, grant)}
             )
             if robot in neighbours.lost and max(neighbours.lease.last[robot], 0) <= oldest
         )
 
     def _wants(self, queue: str) -> bool | None:
-        return None if self.wanted is None else self._indices[queue] in self.wanted
+        return None if self.wanted is None else not self.wanted.isdisjoint(self._indices.get(queue, ()))
+
+    def _permits(self, queue: str) -> int:
+        return self._capacities[queue]
 
     def _route(self, request: Request, command: bytes) -> bool:
         if isinstance(request, Reclaim):
@@ -164,7 +180,10 @@ class ZoneLeases(LeaseClient):
             return True
         if self._freed_at(zone, robot) > grant.renewed or (robot < len(seats) and seats[robot].stage is Stage.AWAY):
             return True
-        return self._is_outside(self._indices[zone], robot)
+        site = self._robot.site
+        if site is not None and site.is_outdated():  # the zone may have another outline
+            return False
+        return all(self._is_outside(each, robot) for each in self._indices.get(zone, ()))
 
     def _is_outside(self, zone: int, robot: int) -> bool:
         """Return whether the region that the separation constraint assumes for a robot is clear of a zone."""

@@ -107,10 +107,10 @@ a different world file is accepted:
   file: robot/radio/world_check.py
   old: |-
     if report is not None and report.digest != self._digest:
-                self._differences
+                if not report
   new: |-
     if False:
-                self._differences
+                if not report
   origin: docs/specification/guarantees.md
   guarantee: world files
 thin obstacles between beams are ignored:
@@ -345,10 +345,10 @@ a distance from before a placement allows travel:
   guarantee: S2
 a placement is not checked:
   file: safety/shield.py
-  old: '        self.base_case.note_placement()
-
-    '
-  new: ''
+  old: |-
+    self.base_case.note_placement()
+            self._odometer
+  new: self._odometer
   origin: docs/specification/guarantees.md
   guarantee: S2
 a placement ignores position errors:

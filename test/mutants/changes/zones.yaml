@@ -25,7 +25,7 @@ a speed limit applies to the centre:
   guarantee: S17
 a full zone is no wall:
   file: safety/zones.py
-  old: self._zones[zone].capacity > 0 and zone not in self.permitted
+  old: self.zones[zone].capacity > 0 and zone not in self.permitted
   new: 'False'
   origin: docs/specification/zones.md
   guarantee: S18
@@ -43,13 +43,13 @@ a robot turns in a shut door:
   guarantee: S18
 a lease opens a door:
   file: systems/zones/access.py
-  old: ' if not self._zones[zone].door or doors.is_open(zone)]'
+  old: ' if zone not in self._door_of or doors.is_open(self._door_of[zone])]'
   new: ']'
   origin: docs/specification/zones.md
   guarantee: S18
 a door closes on its holder:
   file: systems/zones/access.py
-  old: door in touched or is_due
+  old: door in is_in or is_due
   new: is_due
   origin: docs/specification/zones.md
   guarantee: S18
@@ -73,7 +73,7 @@ an expired lease admits to a zone:
   guarantee: S18
 the leader reclaims from a robot inside:
   file: systems/zones/leases.py
-  old: return self._is_outside(self._indices[zone], robot)
+  old: return all(self._is_outside(each, robot) for each in self._indices.get(zone, ()))
   new: return True
   origin: docs/specification/zones.md
   guarantee: S18

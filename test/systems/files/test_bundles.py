@@ -20,9 +20,10 @@ from swarm_consensus.network.frame import Note, messages_of, packed
 from swarm_consensus.network.gossip import FileChunk, FileOffer, Pace, Transfer, pack, unpack
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.manifest import Manifest, sign
+from swarm_consensus.network.outbox import OUTBOX
 from swarm_consensus.robot.disk import MemoryChunks, MemoryDisk
 from swarm_consensus.safety.ledger import Ledger, Seat, Stage
-from swarm_consensus.systems.files.distribution import OUTBOX, TOPIC, Corrupter, FileConfig, FileDistribution, digest_of
+from swarm_consensus.systems.files.distribution import TOPIC, Corrupter, FileConfig, FileDistribution, digest_of
 
 KEY = PrivateKey(bytes(range(32)))
 OTHER = PrivateKey(bytes(32))
@@ -160,7 +161,7 @@ def test_no_robot_exceeds_its_byte_budget_or_frame_space(budget: int, room: int,
     assert convoy.largest <= room
     for robot in convoy.robots:
         assert robot.sent <= budget * convoy.tick / RATE
-        assert len(robot._out) <= OUTBOX
+        assert len(robot._outbox._waiting) <= OUTBOX
 
 
 def test_a_robot_that_comes_back_goes_on_with_what_is_on_its_disk() -> None:

@@ -16,6 +16,7 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.systems.jobs.component import register_jobs
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.site_updates.component import SiteUpdatesComponent
 from swarm_consensus.systems.squads.component import SquadsComponent
 from swarm_consensus.systems.squads.configuration import squads_of
 
@@ -96,7 +97,8 @@ def test_each_robot_has_one_log_of_all_or_of_its_squad(squads: dict[str, int] | 
     world = scenario(squads=squads)
     robots = agent_configs(world, place(world, np.random.default_rng(0)))
     parts = [[system.part for system in robot.systems] for robot in robots]
-    assert parts == [[LogComponent if squads is None else SquadsComponent, register_jobs]] * 12
+    with_one_log = [LogComponent, register_jobs, SiteUpdatesComponent]
+    assert parts == [with_one_log if squads is None else [SquadsComponent, register_jobs]] * 12
     last = robots[-1].founders
     assert {*last.voters, *last.learners} == set(range(12) if squads is None else range(8, 12))
 

@@ -194,6 +194,10 @@ class TaskClient(LogClient):
         if tasks:
             self._send("filed", Submit(tuple(tasks), from_file=True, tick=self._tick))
 
+    def check_again(self) -> None:
+        """Check all open tasks once more, because the site has changed."""
+        self._checked = 0
+
     def _check_next(self) -> None:
         """Fail a task that has become impossible, as when the map or the roster was edited between two starts."""
         if self._checked >= self._board.submitted or "failure" in self._in_flight:

@@ -52,6 +52,20 @@ class DeliveryExecution(Execution):
         self._pause = 0  # ticks
         self._station_error = ""
 
+    def follow_site(self, checks: DeliveryChecks) -> None:
+        """Follow moved places. A running action ends where it has begun. A place that is gone fails the task."""
+        self._checks = checks
+        self.task = checks.site.located(self._logged)
+        if self.is_done:
+            return
+        places, rest = self._robot.config.places, self.task.stops[self.progress :]
+        is_acting = self._deck.state.action is not None
+        gone = next((stop.name for stop in rest[is_acting:] if stop.name and stop.name not in places), "")
+        if gone:
+            self._fail(f"an update of the site has removed its place {gone!r}")
+        elif not is_acting and places.get(self._stop.name, self._trip.destination) is not self._trip.destination:
+            self._begin_leg()
+
     def follow(self, entry: OpenTask, part: Part, tick: int) -> None:
         """Take over a redirection, the result of an action, and an operator's word that the deck is empty."""
         super().follow(entry, part, tick)

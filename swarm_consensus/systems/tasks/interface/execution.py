@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from typing import Any
 
 import shapely
 
@@ -65,6 +66,9 @@ class Execution(ABC):
         return self.progress >= self.end
 
     # The tick
+
+    def follow_site(self, checks: Any) -> None:  # noqa: B027
+        """Take over the `TaskChecks` of a new site."""
 
     def follow(self, entry: OpenTask, part: Part, tick: int) -> None:
         """Begin a tick with the task and the part as the log has them."""

@@ -40,8 +40,13 @@ class Bidder:
     def begin_anew(self) -> None:
         """Forget the task numbers of a log that was set aside."""
         self._own.begin_anew()
-        self._pricing = {kind: kind.pricing(self._own, self._validator.checks_of(kind)) for kind in KINDS_OF_TASK}
         self._ranking = TaskRanking(self._own, max(len(self._validator.site.workers), 1))
+        self.follow_site(self._validator)
+
+    def follow_site(self, validator: TaskValidator) -> None:
+        """Check and price the open tasks anew."""
+        self._validator = validator
+        self._pricing = {kind: kind.pricing(self._own, validator.checks_of(kind)) for kind in KINDS_OF_TASK}
         self._can_do: dict[int, bool] = {}  # by number, for the tasks that were candidates
         self._check: Work[None] | None = None  # of one task that needs a preparation
 

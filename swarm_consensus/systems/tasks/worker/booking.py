@@ -17,7 +17,7 @@ class Booking:
     def __init__(self, own: WorkerContext, board: TaskBoard, site: TaskSite) -> None:
         self._own = own
         self._board = board
-        self._site = site
+        self.site = site
         self._radios = site.radios
         self._stops: tuple[TaskStop, ...] = ()
         self._ends_unheard = False  # with those stops
@@ -37,5 +37,5 @@ class Booking:
         """Return whether the free tasks are enough for the idle robots that are heard, and for this one's next."""
         board, names = self._board, self._own.robot.config.names
         heard = [names[robot] for robot in context.neighbours.census.running]
-        idle = sum([name in self._site.workers and name not in board.held for name in heard])
+        idle = sum([name in self.site.workers and name not in board.held for name in heard])
         return len(board.open) - len(board.held) - len(board.booked) + (self._own.name in board.booked) > idle

@@ -33,6 +33,14 @@ class Parking:
         self._trip: Trip | None = None
         self.home: Array | None = None
 
+    def follow_site(self) -> None:
+        """Choose again if the parking places have changed."""
+        places = [each for each in self._robot.config.places.values() if each.is_parking]
+        if places != self._places:
+            self._places = places
+            self._unreached = []
+            self._trip = None
+
     def intent(self, takes_pose: bool) -> Intent:
         """A robot that is blocked on its way stays where it is."""
         trip = self._trip

@@ -38,6 +38,10 @@ class Resting:
         self._has_seen_work = False  # in this flight
         self.parking = Parking(own.robot, own.deck)
 
+    def follow_site(self, site: TaskSite) -> None:
+        self._site = site
+        self.parking.follow_site()
+
     @property
     def is_idle(self) -> bool:
         """Whether the robot has had no work for long enough to rest."""

@@ -75,6 +75,14 @@ class TaskWorker:
         self.is_leaving = False
         self._free_at = -math.inf  # last tick in which nothing overruled its work
 
+    def follow_site(self, validator: TaskValidator) -> None:
+        self._validator = validator
+        self.bidder.follow_site(validator)
+        self._resting.follow_site(validator.site)
+        self._booking.site = validator.site
+        if self.execution is not None:
+            self.execution.follow_site(validator.checks_for(self.execution.task))
+
     def _absence_of_world(self) -> Absence:
         config = self._robot.config
         if config.teammates is not None:

@@ -1,0 +1,200 @@
+"""The replicated state of the site: the version in force, and the update that is under way.
+
+An update passes two stages, each of which ends when every robot has reported or was excused. In `Stage.FETCH` robots
+store it. In `Stage.JOINT` they obey both versions, as Raft's members obey two configurations during a change. The
+entry that ends that stage puts it in force. A later update replaces one that is under way.
+
+A log records no version until the first update, or until robots find that their folders differ.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import IntEnum
+from typing import Annotated, Final, TypeAlias
+
+import msgspec
+from msgspec import Meta
+
+from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.agreement.renumbering import Renumbering
+from swarm_consensus.errors import try_decode
+from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.network.manifest import Manifest
+from swarm_consensus.systems.site_updates.versions import digest_of, succession_of
+
+SITE: Final = "site"  # the name of the machine in the log
+_REMEMBERED: Final = 64  # signed versions, whose folders are known to be out of date
+Digest: TypeAlias = Annotated[bytes, Meta(max_length=8)]
+RosterSize: TypeAlias = Annotated[int, Meta(ge=1, le=ROBOTS)]
+
+
+class Stage(IntEnum):
+    FETCH = 0
+    JOINT = 1
+
+
+class Announce(msgspec.Struct, array_like=True, frozen=True, tag=0):
+    """An administrator's update, for a roster of `count` members."""
+
+    manifest: Manifest
+    count: RosterSize
+    tick: Count
+
+
+class Adopt(msgspec.Struct, array_like=True, frozen=True, tag=1):
+    """The site in the folders of a quorum. It is the first version if there is none, and else an update."""
+
+    manifest: Manifest
+    count: RosterSize
+
+
+class FolderSite(msgspec.Struct, array_like=True, frozen=True, tag=2):
+    """Says which site a robot's folder has."""
+
+    robot: Member
+    digest: Digest
+
+
+class Ready(msgspec.Struct, array_like=True, frozen=True, tag=3):
+    """A robot has completed a stage, or the leader excuses it."""
+
+    number: Count
+    stage: Stage
+    robot: Member
+
+
+Command: TypeAlias = Announce | Adopt | FolderSite | Ready
+
+
+class SiteState(msgspec.Struct, array_like=True):
+    current: Manifest | None = None
+    coming: Manifest | None = None
+    stage: Stage = Stage.FETCH
+    members: tuple[int, ...] = ()  # of that update
+    missing: tuple[int, ...] = ()  # those that have not completed the stage
+    newest: int = 0  # the highest number so far
+    folders: dict[int, bytes] = {}  # by robot, since the last adoption
+    adopted: bytes = b""
+    signed: tuple[bytes, ...] = ()
+
+
+_command_decoder: Final = msgspec.msgpack.Decoder(Command)
+_state_decoder: Final = msgspec.msgpack.Decoder(SiteState)
+
+
+def read_command(data: bytes) -> Command | None:
+    return try_decode(_command_decoder, data)
+
+
+class SiteMachine:
+    """The result of a command is the reason why it was refused, in UTF-8; empty if it was not.
+
+    `unauthorised` returns why a manifest's signer may not update the site, or ''. `on_update` gets the log index and
+    each accepted `Announce`. Both may use only replicated state.
+    """
+
+    def __init__(
+        self, unauthorised: Callable[[Manifest], str], on_update: Callable[[int, Announce], None] = lambda *_: None
+    ) -> None:
+        self.unauthorised = unauthorised
+        self._on_update = on_update
+        self.state = SiteState()
+
+    def knows(self, digest: bytes) -> bool:
+        """Return whether a folder with this site has no news for the fleet."""
+        return digest == self.state.adopted or digest in self.state.signed
+
+    def objection(self, manifest: Manifest) -> str:
+        """Return why an administrator's update would be refused now, or ''."""
+        return self.unauthorised(manifest) or self._out_of_turn(manifest)
+
+    def _out_of_turn(self, manifest: Manifest) -> str:
+        current, newest = self.state.current, self.state.newest
+        if manifest.number != newest + 1:
+            return f"it has the number {manifest.number}, but another update has taken the fleet to {newest}"
+        if current is not None and succession_of(manifest).before != digest_of(current):
+            return f"it was checked against another site than version {current.number}, which is in force"
+        return ""
+
+    def apply(self, index: int, command: bytes) -> bytes:
+        state, found = self.state, read_command(command)
+        if isinstance(found, FolderSite):
+            state.folders[found.robot] = found.digest
+        elif isinstance(found, Ready):
+            self._take_report(found)
+        elif found is not None and found.manifest not in (state.current, state.coming):
+            return (self._announce(index, found) if isinstance(found, Announce) else self._adopt(found)).encode()
+        return b""
+
+    def _announce(self, index: int, announced: Announce) -> str:
+        state = self.state
+        why = "the log has recorded no site yet" if state.current is None else self.objection(announced.manifest)
+        if not why:
+            state.signed = (*state.signed, digest_of(announced.manifest))[-_REMEMBERED:]
+            self._begin(announced.manifest, announced.count)
+            self._on_update(index, announced)
+        return why
+
+    def _adopt(self, adoption: Adopt) -> str:
+        state, manifest = self.state, adoption.manifest
+        if why := "the site is known" * self.knows(digest_of(manifest)) or self._out_of_turn(manifest):
+            return why
+        state.adopted = digest_of(manifest)
+        state.folders = {}
+        if state.current is None:
+            state.current = manifest
+            state.newest = manifest.number
+        else:
+            self._begin(manifest, adoption.count)
+        return ""
+
+    def _begin(self, manifest: Manifest, count: int) -> None:
+        state = self.state
+        state.coming = manifest
+        state.newest = manifest.number
+        state.stage = Stage.FETCH
+        state.members = state.missing = tuple(range(count))
+
+    def _take_report(self, report: Ready) -> None:
+        state = self.state
+        if state.coming is not None and (report.number, report.stage) == (state.coming.number, state.stage):
+            state.missing = tuple([robot for robot in state.missing if robot != report.robot])
+            self._advance()
+
+    def _advance(self) -> None:
+        state = self.state
+        if state.coming is not None and not state.missing and state.stage is Stage.FETCH:
+            state.stage = Stage.JOINT
+            state.missing = state.members
+        if state.coming is not None and not state.missing:
+            self.state = msgspec.structs.replace(state, current=state.coming, coming=None, members=())
+
+    def renumber(self, change: Renumbering) -> None:
+        state = self.state
+        state.members, state.missing = [
+            tuple([new for new in map(change.of, robots) if new is not None])
+            for robots in (state.members, state.missing)
+        ]
+        state.folders = {new: each for old, each in state.folders.items() if (new := change.of(old)) is not None}
+        self._advance()
+
+    def snapshot(self) -> bytes:
+        return b"" if self.state == SiteState() else msgspec.msgpack.encode(self.state)
+
+    def restore(self, state: bytes) -> None:
+        self.state = _state_decoder.decode(state) if state else SiteState()
+
+
+def described(data: bytes) -> str:
+    """Describe a command for ``swarm log``."""
+    match read_command(data):
+        case Announce(manifest):
+            return f"version {manifest.number} of the site is announced"
+        case Adopt(manifest):
+            return f"the site of the robots' folders becomes version {manifest.number}"
+        case FolderSite(robot, digest):
+            return f"the folder of robot {robot} has the site {digest.hex()}"
+        case Ready(number, stage, robot):
+            return f"version {number} of the site no longer waits for robot {robot} in the stage {stage.name.lower()}"
+    return ""

@@ -1,0 +1,19 @@
+"""The changes of a site that running robots cannot take over."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarm_consensus.scenario import Scenario
+
+
+def needs_restart(before: Scenario, after: Scenario) -> Iterator[str]:
+    """Yield each such change between two worlds with the same settings, as a clause."""
+    if bool(before.docks) != bool(after.docks):
+        yield "it adds the first dock or removes the last, which changes how robots manage their batteries"
+    elif before.claims is not None and before.docks != after.docks:
+        yield "it changes docks that arbitrate on their own (claims), which know their numbers and places"
+    keeps_sight = before.radio.walls == "block" and before.control.redundancy > 0
+    walls = [[wall for wall in each.obstacles if wall.known and not wall.keep_out] for each in (before, after)]
+    if keeps_sight and walls[0] != walls[1]:
+        yield "it changes walls past which links keep line of sight (radio.walls: block), and may cut a link"
