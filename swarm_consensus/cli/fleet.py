@@ -7,6 +7,7 @@ import os
 import sys
 import time
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,14 +18,16 @@ from swarm_consensus.ground_station.fleet.starter import HOME, SETUPS, copy_comm
 if TYPE_CHECKING:
     from swarm_consensus.ground_station.fleet.folders import Made
     from swarm_consensus.robot.admission.notices import WordKind
+    from swarm_consensus.scenario import Scenario
 
 WAIT_S = 15.0
+UPDATE_S = 120.0
 _DOMAIN = 231  # highest ROS_DOMAIN_ID with enough DDS ports for a swarm
 
 
 def add_fleet(subcommands: Any) -> None:
     """Add the ``fleet`` subcommand."""
-    parser = subcommands.add_parser("fleet", help="create the robots' deployment folders; add and retire robots")
+    parser = subcommands.add_parser("fleet", help="create the robots' folders; change the fleet and its site")
     actions = parser.add_subparsers(metavar="ACTION", required=True, parser_class=Parser)
     new = actions.add_parser("make", help="create or update the folders; existing keys are kept")
     new.add_argument("world", metavar="WORLD", help="world file, or the name of a world")
@@ -64,6 +67,25 @@ def add_fleet(subcommands: Any) -> None:
         add_link(each)
         each.add_argument("--sim-time", action="store_true", help="the robots run in simulated time (/clock)")
         each.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")
+    _add_update(actions)
+
+
+def _add_update(actions: Any) -> None:
+    update = actions.add_parser("update", help="give the running robots the site of a world file")
+    update.description = (
+        "Change the map, obstacles, geofence, places, zones, docks and parking areas while the fleet works. The other "
+        "settings must stay. Exit status 1 if the new version is not in force in time."
+    )
+    update.add_argument("world", metavar="WORLD", help="the changed world file")
+    update.add_argument("--fleet", default="fleet", metavar="DIR", help="the fleet's folder (default: fleet)")
+    update.add_argument("--operator", default="", metavar="NAME", help="administrator who signs (default: the first)")
+    update.add_argument("--dry-run", action="store_true", help="only check it against the robots, and show the changes")
+    drawing = "PNG file for a drawing of the changes (default: site-update.png)"
+    update.add_argument("--drawing", type=Path, default=Path("site-update.png"), metavar="FILE", help=drawing)
+    add_link(update)
+    timeout = f"timeout, s (default: {UPDATE_S:g})"
+    update.add_argument("--wait", type=seconds, default=UPDATE_S, metavar="S", help=timeout)
+    update.set_defaults(command=_update)
 
 
 def _make(args: argparse.Namespace) -> int:
@@ -159,6 +181,43 @@ def _tell(args: argparse.Namespace, kinds: Sequence[WordKind]) -> int:
     if failure:
         sys.stderr.write(f"swarm: {failure}\n")
     return FAILED if failure else SUCCESS
+
+
+def _update(args: argparse.Namespace) -> int:
+    from swarm_consensus.errors import InputError  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.record import GROUND, WORLD  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.site_update import FleetUpdate  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
+
+    if args.drawing.suffix.lower() != ".png" or not args.drawing.parent.is_dir():
+        raise InputError([f"--drawing is {args.drawing}, must be a file that ends in .png, in a folder that exists"])
+    update = FleetUpdate(Path(args.fleet), args.world, args.operator, partial(print, flush=True))
+    update.on_review = partial(_draw, args.drawing)
+    world = Path(args.fleet, GROUND, WORLD)
+    link = link_of(args, world)
+    check_ros("swarm fleet update")
+    from swarm_consensus.ros.station.client_node import await_request  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.console_files import ConsoleOptions  # noqa: PLC0415
+
+    if (domain := update.record.starting.domain) is not None:
+        os.environ["ROS_DOMAIN_ID"] = str(domain)
+    station = ConsoleOptions(world, "", update.seal, update.keys, link=link)
+    client, request = await_request(station, args.wait, partial(update.begin, is_dry=args.dry_run))
+    if request.done() and request.result():
+        return SUCCESS
+    sys.stderr.write(f"swarm: {update.failure(client, args.wait)}\n")
+    return FAILED
+
+
+def _draw(path: Path, old: Scenario, new: Scenario) -> None:
+    from swarm_consensus.ground_station.fleet.site_difference import draw_difference  # noqa: PLC0415
+
+    try:
+        draw_difference(old, new, path)
+    except (ModuleNotFoundError, OSError) as error:
+        sys.stderr.write(f"swarm: note: there is no drawing of the changes: {error}\n")
+    else:
+        print(f"  drawing: {path}", flush=True)  # noqa: T201
 
 
 def _check(args: argparse.Namespace) -> int:

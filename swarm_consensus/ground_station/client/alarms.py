@@ -47,6 +47,9 @@ class FleetConcerns:
         self.last: dict[str, Status] = {}  # by robot, however old
         self.gone: set[str] = set()  # robots that have left, are away, retired or taken out
 
+    def follow_site(self, world: Scenario) -> None:
+        self._scenario = world
+
     def review(self, statuses: Mapping[str, Status | None], now: float) -> list[Concern]:
         """Take each robot's recent status, or None if it is silent."""
         heard = {name: status for name, status in statuses.items() if status is not None}
@@ -137,6 +140,10 @@ class AlarmWatch:
         self._silence = SilenceRule(scenario)
         self._conditions: dict[tuple[str, str, str], _Condition] = {}
         self._heard: dict[str, float] = {}  # by robot: when it was last heard, or first expected, s
+
+    def follow_site(self, world: Scenario) -> None:
+        """Take the zones of another version of the site."""
+        self._fleet.follow_site(world)
 
     def update(self, statuses: Mapping[str, Status | None], now: float, time_s: float | None = None) -> list[Alarm]:
         """Take each robot's recent status, or None if it is silent, and return the alarms.

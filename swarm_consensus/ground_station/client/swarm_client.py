@@ -17,6 +17,7 @@ from swarm_consensus.ground_station.client.errors import BusyError, ConflictErro
 from swarm_consensus.ground_station.client.event_feed import Cursor, EventFeed
 from swarm_consensus.ground_station.client.order_sender import OrderSender
 from swarm_consensus.ground_station.client.questions import Questions, StationPacket, Steps
+from swarm_consensus.ground_station.client.site import FleetSite, SiteVersions
 from swarm_consensus.ground_station.client.zones import ZoneState, zone_states
 from swarm_consensus.network.frame import Frame
 from swarm_consensus.network.kinds import TOLD
@@ -90,7 +91,7 @@ class SwarmClient:
 
     def __init__(self, scenario: Scenario, side: OperatorStation, clock: Callable[[], float] = time.monotonic) -> None:
         self._lock = threading.RLock()
-        self._clock = clock
+        self.clock = clock
         self._outbox: list[StationPacket] = []
         self._questions = Questions(side.ears, self._outbox.append, clock)
         self.orders = OrderSender(side, self._questions, clock)
@@ -101,18 +102,21 @@ class SwarmClient:
         self._board: Future[list[TaskState]] | None = None  # the reading that has not begun yet
         self.tick = 0  # of the frame that arrived last
         self._rate = scenario.control.rate_hz
-        self.grow(scenario, side)
+        self.watch = AlarmWatch(scenario)
+        self.site = FleetSite(scenario, self._questions, self.statuses, clock, self._take_world)
+        self._tracking: Future[None] | None = None  # of the site
+        self._side = side
+        self._take_world(scenario)
         self._batches = Batches(self.orders, self.validator.largest)
         self._following: Future[None] | None = None
-        self.watch = AlarmWatch(scenario)
         self._watching: Future[None] | None = None
 
     @property
     def time_s(self) -> float:
         """The robots' clock, as in events. It runs on while none is heard."""
         with self._lock:
-            heard = max(self._questions.heard.values(), default=self._clock())
-            return round(self.tick / self._rate + self._clock() - heard, 3)
+            heard = max(self._questions.heard.values(), default=self.clock())
+            return round(self.tick / self._rate + self.clock() - heard, 3)
 
     def wait_for(self, seconds: float) -> None:
         """Set for how long a request waits for a robot's answer, or for the log."""
@@ -123,11 +127,16 @@ class SwarmClient:
     def grow(self, scenario: Scenario, side: OperatorStation) -> None:
         """Adopt a roster that extends the present one, with the keys of its robots."""
         with self._lock:
-            self.names, self.validator = tuple(roster_names(scenario)), TaskValidator(scenario)
             self._questions.ears = side.ears
-            self._zones = scenario.zones
-            self.places = scenario.places
-            self._parse = side.asked
+            self._side = side
+            self.site.rebase(scenario)
+
+    def _take_world(self, world: Scenario) -> None:
+        self.names, self.validator = tuple(roster_names(world)), TaskValidator(world)
+        self._zones = world.zones
+        self.places = world.places
+        self.parse = self._side.asked if self._side.parser_for is None else self._side.parser_for(world)
+        self.watch.follow_site(world)
 
     def take_packet(self, packet: bytes) -> None:
         """Handle an untrusted frame or page."""
@@ -141,13 +150,14 @@ class SwarmClient:
         """Handle a frame that the caller has verified."""
         with self._lock:
             if frame.sender < len(self.names):
-                self._questions.heard[frame.sender] = self._clock()
+                self._questions.heard[frame.sender] = self.clock()
                 self.tick = frame.tick
                 self.orders.take_frame(frame)
+                self.site.take_frame(frame)
 
     def take_status(self, robot: str, status: Status, age: float = 0.0) -> None:
         with self._lock:
-            self._statuses[robot] = status, self._clock() - age
+            self._statuses[robot] = status, self.clock() - age
 
     def poll(self) -> list[StationPacket]:
         """Advance all requests, and return the packets to transmit."""
@@ -164,7 +174,13 @@ class SwarmClient:
             outgoing, self._outbox[:] = list(self._outbox), []
             return [StationPacket(packet), *outgoing] if (packet := self.orders.due()) else outgoing
 
-    def _start(self, steps: Steps[_Result]) -> Future[_Result]:
+    def send(self, packet: StationPacket) -> None:
+        """Transmit a packet with the next `poll`."""
+        with self._lock:
+            self._outbox.append(packet)
+
+    def start(self, steps: Steps[_Result]) -> Future[_Result]:
+        """Run an operation, one step in each `poll`."""
         future = Future[_Result]()
         future.set_running_or_notify_cancel()
         with self._lock:
@@ -178,7 +194,7 @@ class SwarmClient:
 
     def submit(self, task: StoredTask) -> Future[Submitted]:
         """Add a task from `validator`, unless the swarm has or had the same. The result means that the log has it."""
-        return self._start(self._submit(task))
+        return self.start(self._submit(task))
 
     def _submit(self, task: StoredTask) -> Steps[Submitted]:
         found, ruling = (yield from self._look_up(task.name, is_final=False)), None
@@ -209,7 +225,7 @@ class SwarmClient:
 
     def find(self, name: str, index: int = 0) -> Future[TaskState]:
         """Read a task's state, which then includes the log entry `index`, such as that of a `Ruling`."""
-        return self._start(self._find(name, index))
+        return self.start(self._find(name, index))
 
     def _find(self, name: str, index: int = 0) -> Steps[TaskState]:
         """Any robot may report a task. That there is none needs a replica that a leader has confirmed as current."""
@@ -233,7 +249,7 @@ class SwarmClient:
 
     def cancel(self, name: str) -> Future[TaskState]:
         """Cancel a task, unless it was cancelled already."""
-        return self._start(self._cancel(name))
+        return self.start(self._cancel(name))
 
     def _cancel(self, name: str) -> Steps[TaskState]:
         task = yield from self._find(name)
@@ -246,11 +262,11 @@ class SwarmClient:
 
     def redirect(self, moved: StoredTask) -> Future[Ruling]:
         """Move the last stop of a task to that of `moved`, which is from `validator.redirection`."""
-        return self._start(self._allowed(redirection(moved), title_of(redirection(moved))))
+        return self.start(self._allowed(redirection(moved), title_of(redirection(moved))))
 
     def prioritise(self, changed: StoredTask) -> Future[Ruling]:
         """Give an open task the priority of `changed`, which is from `validator.prioritisation`."""
-        return self._start(self._allowed(prioritisation(changed), title_of(prioritisation(changed))))
+        return self.start(self._allowed(prioritisation(changed), title_of(prioritisation(changed))))
 
     def _allowed(self, given: Order, title: str) -> Steps[Ruling]:
         ruling = yield from self.orders.order(given, title)
@@ -262,7 +278,7 @@ class SwarmClient:
         """Read the open tasks, oldest first, and then the last 100 that have ended, newest first."""
         with self._lock:
             if self._board is None or self._board.done():
-                self._board = self._start(self._read_tasks())
+                self._board = self.start(self._read_tasks())
             return self._board
 
     def _read_tasks(self) -> Steps[list[TaskState]]:
@@ -272,7 +288,7 @@ class SwarmClient:
 
     def board(self) -> Future[TaskBoard]:
         """Read a robot's task board, also without a quorum."""
-        return self._start(self._read_board(0))
+        return self.start(self._read_board(0))
 
     def _read_board(self, index: int) -> Steps[TaskBoard]:
         state = yield from self._questions.read_board(index)
@@ -284,12 +300,12 @@ class SwarmClient:
     def follow_events(self) -> None:
         """Keep `feed` current from now on."""
         with self._lock:
-            self._following = self._following or self._start(self.feed.follow())
+            self._following = self._following or self.start(self.feed.follow())
 
     def listen(self, after: int | None) -> Future[Cursor]:
         """Begin behind an event's number, or else behind the newest."""
         self.follow_events()
-        return self._start(self.feed.open(after))
+        return self.start(self.feed.open(after))
 
     def events(self, cursor: Cursor) -> list[TaskEvent]:
         """Return the next events that have arrived, without waiting."""
@@ -301,25 +317,25 @@ class SwarmClient:
     def statuses(self) -> dict[str, Status | None]:
         """Return each robot's status; None if it is silent."""
         with self._lock:
-            recent = {name: status for name, (status, at) in self._statuses.items() if self._clock() - at <= SILENT_S}
+            recent = {name: status for name, (status, at) in self._statuses.items() if self.clock() - at <= SILENT_S}
             return {name: recent.get(name) for name in self.names}
 
     def last_status(self, robot: str) -> tuple[Status, float] | None:
         """Return a robot's last status however old, and its age, s; None if it has never been heard."""
         with self._lock:
             found = self._statuses.get(robot)
-            return found and (found[0], self._clock() - found[1])
+            return found and (found[0], self.clock() - found[1])
 
     def follow_alarms(self) -> None:
         """Keep `watch` current from now on."""
         with self._lock:
-            self._watching = self._watching or self._start(self._watch())
+            self._watching = self._watching or self.start(self._watch())
 
     def _watch(self) -> Steps[None]:
         while True:
-            began = self._clock()
+            began = self.clock()
             self.watch.update(self.statuses(), began, self.time_s)
-            while self._clock() < began + REVIEW_S:
+            while self.clock() < began + REVIEW_S:
                 yield
 
     def command(self, action: str, robot: str, task: str | None = None) -> Future[Ruling]:
@@ -327,7 +343,7 @@ class SwarmClient:
 
         With a `task`, `empty` concerns only its load, and `reinstate` overrides only its action.
         """
-        return self._start(self._command(action, robot, task))
+        return self.start(self._command(action, robot, task))
 
     def _command(self, action: str, robot: str, task: str | None) -> Steps[Ruling]:
         self._require_robot(robot)
@@ -340,6 +356,17 @@ class SwarmClient:
         if robot not in self.names:
             raise NotFoundError(f"there is no robot {robot[:NAME]!r}{nearest(robot[:NAME], self.names)}")
 
+    # The site
+
+    def follow_site(self) -> None:
+        """Keep `site`, `places`, `validator` and the zones at the version in force from now on."""
+        with self._lock:
+            self._tracking = self._tracking or self.start(self.site.follow())
+
+    def site_versions(self) -> SiteVersions:
+        with self._lock:
+            return self.site.versions()
+
     # Zones
 
     def zones(self) -> list[ZoneState]:
@@ -348,26 +375,26 @@ class SwarmClient:
 
     def close_zone(self, zone: str) -> Future[Ruling]:
         """Keep robots out of a zone. The result means that the log has the order; `zones` tells who knows it."""
-        return self._start(self._order_zone(CLOSE, zone, (), None))
+        return self.start(self._order_zone(CLOSE, zone, (), None))
 
     def reopen_zone(self, zone: str, tick: int | None = None) -> Future[Ruling]:
         """Reopen a zone, unless it was closed after the `tick` of a `ZoneState`, or else after this call."""
-        return self._start(self._order_zone(REOPEN, zone, (), tick))
+        return self.start(self._order_zone(REOPEN, zone, (), tick))
 
     def free_zone(self, zone: str, robot: str, tick: int | None = None) -> Future[Ruling]:
         """Declare that a failed robot is out of a zone. That covers no failure after `tick`, or else this call."""
-        return self._start(self._order_zone(FREE, zone, (robot,), tick))
+        return self.start(self._order_zone(FREE, zone, (robot,), tick))
 
     def free_robot(self, robot: str, tick: int | None = None) -> Future[Ruling]:
         """Declare that a failed robot is off the floor. That covers no failure after `tick`, or else this call."""
-        return self._start(self._order_zone(FREE, None, (robot,), tick))
+        return self.start(self._order_zone(FREE, None, (robot,), tick))
 
     def _order_zone(self, action: str, zone: str | None, robots: tuple[str, ...], tick: int | None) -> Steps[Ruling]:
         if zone is not None and zone not in (known := [each.name for each in self._zones]):
             raise NotFoundError(unknown_zone(zone, known))
         for robot in robots:
             self._require_robot(robot)
-        self._parse([action] if zone is None else [action, zone], robots)  # refuses what no robot would allow
+        self.parse([action] if zone is None else [action, zone], robots)  # refuses what no robot would allow
         if tick is not None and not 0 <= tick <= LAST:
             raise InputError([f"tick is {tick}, must be the tick of a zone's or a robot's state"])
         if tick is None and action != CLOSE:

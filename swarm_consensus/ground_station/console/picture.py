@@ -63,10 +63,13 @@ class SwarmPicture:
         return [robot for robot, limit in limits.items() if self.age(robot, now) < limit]
 
     def grow(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        """Adopt a roster that extends the present one. `map` is updated in place."""
+        """Adopt a roster that extends the present one, or another site. `map` is updated in place."""
         more = len(robots) - len(self.names)
         self.names = tuple(robot.name for robot in robots)
         self.map.update(map_of(scenario, robots), mission=self.mission != Mission() and self.mission.behaviour)
+        if not scenario.zones:
+            self.map.pop("zones", None)
+        self.map["revision"] = self.map.get("revision", -1) + 1
         self._arrivals += [deque(maxlen=math.ceil(RECEPTION_S * self._rate)) for _ in range(more)]
         self._received += [-math.inf] * more
         self._limits += [SILENT_S] * more

@@ -72,7 +72,7 @@ class PageBackground(Protocol):
 @dataclass(slots=True, eq=False)
 class _Page:
     socket: web.WebSocketResponse
-    robots: int  # in the plan that it has received
+    revision: int  # of the plan that it has received
     known: bool = False  # logged in
     tries: int = 0  # failed logins
     tasks: object = None  # the task queue that it has received
@@ -101,7 +101,7 @@ class ConsoleServer:
     Parameters
     ----------
     plan
-        The static map. Pages receive it again when its list of robots has grown.
+        The static map. Pages receive it again when its key ``revision`` has changed.
     station
         Provides the live state and accepts orders; None for a replay.
     code
@@ -162,7 +162,7 @@ class ConsoleServer:
             raise web.HTTPForbidden(text=f"requests from origin {origin or '(none)'} are not allowed")
         page = _Page(web.WebSocketResponse(max_msg_size=LONGEST, heartbeat=10.0), 0)
         await page.socket.prepare(request)
-        page.robots = len(self._plan.get("robots", ()))
+        page.revision = self._plan.get("revision", 0)
         await page.send(self._greeting() | ({} if self._run is None else {"run": self._run}))
         self._pages.append(page)
         try:
@@ -261,15 +261,15 @@ class ConsoleServer:
         update = {"moment": station.moment(), **(station.lists() if with_lists else {})}
         if with_lists and self._background is not None:
             update["discovered"] = self._background.update()
-        count = len(self._plan.get("robots", ()))
-        if any(page.robots != count for page in pages):
+        revision = self._plan.get("revision", 0)
+        if any(page.revision != revision for page in pages):
             update |= self._greeting()
         if all(page.tasks is update.get("tasks") for page in pages):  # a long queue is sent only when it changes
             update.pop("tasks", None)
         text = _json(update)
         for page in pages:
             page.tasks = update.get("tasks", page.tasks)
-            page.robots, page.sending = count, asyncio.create_task(page.send(text))
+            page.revision, page.sending = revision, asyncio.create_task(page.send(text))
 
 
 async def _act(page: _Page, station: PageStation, asked: Mapping[str, Any]) -> None:

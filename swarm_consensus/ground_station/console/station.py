@@ -150,6 +150,7 @@ class ConsoleStation:
         self.journal: Mapping[str, Any] | None = None
         self._lock = threading.Lock()
         self._scenario = scenario
+        self._robots = robots
         self._side, self._ears, self._clock, self._listen = side, side.ears, clock, listen
         self._connect()
         self.picture.map["tasks"] = self.tasks is not None
@@ -165,6 +166,7 @@ class ConsoleStation:
         """Begin with a new client, which knows nothing of an earlier log."""
         self._client = client = SwarmClient(self._scenario, self._side, self._clock)
         client.orders.again, client.orders.on_reply = AGAIN_S, self._take_reply
+        client.follow_site()
         self._fleet = FleetConcerns(self._scenario)
         has_tasks = self._scenario.mission.behaviour == TASKS
         self.tasks = TaskDesk(self._scenario, client, self._clock()) if has_tasks else None
@@ -198,12 +200,14 @@ class ConsoleStation:
             if name in self.picture.names:
                 self.picture.take_status(name, status, self._clock())
                 self.book.update({self.picture.names.index(name): status})
+                self._client.take_status(name, status)
 
     def take_report(self, robot: int, status: Status, age: float, via: int | None) -> None:
         """Handle a status that came over the radio and is `age` s old; see `SwarmPicture.take_report`."""
         with self._lock:
             self.picture.take_report(robot, status, self._clock() - age, via)
             self.book.update({robot: status})
+            self._client.take_status(self.picture.names[robot], status, age)
 
     def indirect(self) -> list[int]:
         """Return the robots that the transport should ask for reports."""
@@ -227,10 +231,15 @@ class ConsoleStation:
     def grow(self, scenario: Scenario, robots: Sequence[PlacedRobot], side: OperatorStation) -> None:
         """Adopt a roster that extends the present one, with the keys of its robots."""
         with self._lock:
-            self.picture.grow(scenario, robots)
             self._client.grow(scenario, side)
-            self._scenario = scenario
+            self._robots = robots
+            self._show(self._client.site.world)
             self._side, self._ears, self.book.count = side, side.ears, len(robots)
+
+    def _show(self, world: Scenario) -> None:
+        self._scenario = world
+        self._fleet.follow_site(world)
+        self.picture.grow(world, self._robots)
 
     def outgoing(self) -> list[StationPacket]:
         """Return the packets to transmit now. The polling period bounds the latency of a halt."""
@@ -241,6 +250,8 @@ class ConsoleStation:
             if self.tasks is not None:
                 self.tasks.read(now)
             packets = self._client.poll()
+            if self._client.site.world is not self._scenario:
+                self._show(self._client.site.world)
             if now >= self._review_at and all(each.robot is not None for each in packets):  # an order does not wait
                 self._review(now)
             return packets
@@ -331,7 +342,7 @@ class ConsoleStation:
                 text = f"{words[0]} {name}{' for ' * bool(to)}{', '.join(to)}"
             elif self.operator:
                 scope = () if words and words[0] in (RELEASE, CLOSE, REOPEN) else ("for", ", ".join(to) or "all robots")
-                body, text = self._side.asked(words, to), " ".join([*words, *scope])
+                body, text = self._client.parse(words, to), " ".join([*words, *scope])
             else:
                 return "the robots take no orders, because their world has no section operators"
         except SwarmError as error:

@@ -12,6 +12,7 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.folders import Made, extended, with_robot, write_fleet
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 from swarm_consensus.network.key_files import PUBLIC
+from swarm_consensus.robot.identity import Sealing
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
@@ -21,21 +22,34 @@ from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import use_copies
 
+_AGAIN = "run 'swarm fleet make' and copy the folders to the robots"
+_SEALS: dict[str, Sealing] = {"seal:=identity": "identity", "seal:=group": "group", "seal:=none": "none"}
 
-def open_fleet(fleet: Path) -> tuple[Record, Scenario]:
-    """Return the record and the world of a fleet. Raises `InputError` unless the fleet can change while it runs."""
+
+def read_fleet(fleet: Path) -> tuple[Record, Scenario]:
+    """Return the record and the world of a fleet, or raise `InputError`."""
     path, record = fleet / GROUND / WORLD, read_record(fleet)
-    again = "run 'swarm fleet make' and copy the folders to the robots"
     if not path.exists():
         raise InputError([f"--fleet {fleet}: has no {GROUND}/{WORLD}, must be a folder made by 'swarm fleet make'"])
     if record is None:
-        raise InputError([f"{fleet}: has no {GROUND}/{RECORD}, so an earlier version made it; {again}"])
+        raise InputError([f"{fleet}: has no {GROUND}/{RECORD}, so an earlier version made it; {_AGAIN}"])
     if read_text(path) != record.world:
-        raise InputError([f"{path}: differs from what 'swarm fleet' last wrote; {again}"])
+        raise InputError([f"{path}: differs from what 'swarm fleet' last wrote; {_AGAIN}"])
     use_copies(fleet / GROUND)
-    scenario = record.scenario(str(path))
+    return record, record.scenario(str(path))
+
+
+def seal_of(record: Record) -> Sealing:
+    """Return how the robots of a fleet authenticate their frames."""
+    return _SEALS[next(filter(_SEALS.__contains__, reversed(record.starting.arguments)), "seal:=identity")]
+
+
+def open_fleet(fleet: Path) -> tuple[Record, Scenario]:
+    """Return the same as `read_fleet`. Raises `InputError` unless the roster can change while the fleet runs."""
+    path, (record, scenario) = fleet / GROUND / WORLD, read_fleet(fleet)
     if scenario.control.starts != "anywhere":
-        raise InputError([f"{path}: control.starts is file, must be anywhere for the fleet to change; set it, {again}"])
+        problem = "control.starts is file, must be anywhere for the fleet to change"
+        raise InputError([f"{path}: {problem}; set it, {_AGAIN}"])
     return record, scenario
 
 

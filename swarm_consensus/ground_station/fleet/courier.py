@@ -7,7 +7,7 @@ from pathlib import Path
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.additions import additions_of, load_additions
-from swarm_consensus.ground_station.fleet.changes import open_fleet
+from swarm_consensus.ground_station.fleet.changes import open_fleet, seal_of
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS
 from swarm_consensus.network import key_files
 from swarm_consensus.network.kinds import SEALED
@@ -21,14 +21,13 @@ from swarm_consensus.robot.admission.notices import (
     pack_notice,
     replies,
 )
-from swarm_consensus.robot.identity import Sealing, Trust
+from swarm_consensus.robot.identity import Trust
 from swarm_consensus.scenario.identities import swarm_of
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.operators.public import listener
 
 AGAIN_S = 0.25  # between two transmissions
 SETTLE_S = 2.0  # after a refusal, for which another robot may still accept
-_SEALS: dict[str, Sealing] = {"seal:=identity": "identity", "seal:=group": "group", "seal:=none": "none"}
 _DONE: dict[WordKind, str] = {
     "away": "{name} is away: the robots do not wait for it or avoid its place",
     "parked": "{name} is parked: the robots outside the parking areas do not wait for it",
@@ -83,7 +82,7 @@ class Courier:
             raise InputError([f"{fleet}: no robot is named '{name}'{nearest(name, self._names)}"])
         if "parked" in kinds and not scenario.parking_m:
             raise InputError([f"--parked needs parking_m in the world file, which '{scenario.name}' lacks"])
-        seal = _SEALS[next(filter(_SEALS.__contains__, reversed(record.starting.arguments)), "seal:=identity")]
+        seal = seal_of(record)
         self._key = None if seal == "none" else key_files.private_key(keys, FLEET)
         self._verifier = listener(scenario, self._names, seal, keys)
         if seal == "none" and scenario.security is None:

@@ -45,6 +45,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.emulation import emulation_warnings
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.checks.sortie import takeoff_warnings
+from swarm_consensus.scenario.fingerprint import takes_updates
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
@@ -198,7 +199,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     record = Record(VERSION, text, how, () if before is None else before.retired, sources)
     made = write_fleet(out, record, known, copies)
     for name, data in floor_plan.items():
-        _write(out / GROUND / name, data)
+        write_file(out / GROUND / name, data)
     return replace(made, modules=modules, warnings=tuple(f"{world}: {note}" for note in notes))
 
 
@@ -223,7 +224,9 @@ def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
     scenario = extended(given, text, f"{source} with the fleet's added robots")
     included, computers = scenario.included_map, (old.get("agreement") or {}).get("computers", [])
     if included is not None and included.digest != old.get("included_map", {}).get("digest"):
-        notes.append(f"the map {included.file} has changed: stop all robots, copy their folders, and then start them")
+        live = f"give it to the running robots with 'swarm fleet update {source}'"
+        repair = live if takes_updates(scenario) else "stop all robots, copy their folders, and then start them"
+        notes.append(f"the map {included.file} has changed: {repair}")
     if names != was or computer_names(scenario) != computers:
         notes.append("the roster has changed: stop all robots, copy their folders, and only then start them")
     return text
@@ -271,7 +274,7 @@ def write_fleet(
         remove_outdated(out / folder, copies)
         (out / folder).mkdir(mode=0o700, exist_ok=True)
         for file, data in contents.items():
-            _write(out / folder / file, data)
+            write_file(out / folder / file, data)
     folders = {each.name for each in out.iterdir() if each.is_dir()}
     absent = [name for name, folder in own.items() if not (out / folder / KEYS / (name + PRIVATE)).exists()]
     return Made(
@@ -317,7 +320,7 @@ def _dispatcher(scenario: Scenario) -> str:
     return next(each.name for role in sufficient for each in scenario.operators if each.role == role)
 
 
-def _write(path: Path, data: bytes) -> None:
+def write_file(path: Path, data: bytes) -> None:
     """Replace a file atomically, with its permissions, unless it has this content already."""
     if path.exists() and path.read_bytes() == data:
         return

@@ -9,6 +9,7 @@ import msgspec
 
 from swarm_consensus import __version__
 from swarm_consensus.ground_station.client.alarms import Alarm
+from swarm_consensus.ground_station.client.site import SiteVersions
 from swarm_consensus.ground_station.client.zones import ZoneState
 from swarm_consensus.ground_station.gateway.forms import AlarmEvent, Committed, RequestFailure, RobotState
 from swarm_consensus.scenario import NamedPlace
@@ -79,6 +80,7 @@ def _schemas() -> dict[str, Any]:
         AlarmEvent,
         NamedPlace,
         RobotState,
+        SiteVersions,
         ZoneState,
         Committed,
         RequestFailure,
@@ -181,6 +183,7 @@ def description() -> dict[str, Any]:
         **{f"/robots/{{name}}/{order}": named | {"post": _order(order)} for order in ROBOT_ORDERS},
         f"/robots/{{name}}/{FREE}": named | {"post": _free_robot()},
         "/alarms": {"get": _operation("list_alarms", "List the alarms.", {200: _json("Alarm", "Each.", True)})},
+        "/site": {"get": _operation("get_site", "Read the site's versions.", {200: _json("SiteVersions", "All.")})},
         "/places": {"get": _operation("list_places", "List the places.", {200: _json("NamedPlace", "Each.", True)})},
         "/zones": {"get": _operation("list_zones", "List the zones.", {200: _json("ZoneState", "Each.", True)})},
         **{f"/zones/{{name}}/{order}": named | {"post": _zone_order(order)} for order in ZONE_ORDERS},

@@ -78,6 +78,7 @@ class GatewayServer:
         self._client = client
         client.follow_events()
         client.follow_alarms()
+        client.follow_site()
         self._token = token.encode()
         self._clock = clock
         self._allowance, self._counted = float(BURST), clock()
@@ -99,6 +100,7 @@ class GatewayServer:
             app.router.add_post(f"/robots/{{name:[^/]+}}/{order}", partial(self._command, order))
         app.router.add_post(f"/robots/{{name:[^/]+}}/{FREE}", self._free_robot)
         app.router.add_get("/alarms", self._alarms, allow_head=False)
+        app.router.add_get("/site", self._site, allow_head=False)
         app.router.add_get("/places", self._places, allow_head=False)
         app.router.add_get("/zones", self._zones, allow_head=False)
         for order in ZONE_ORDERS:
@@ -168,6 +170,9 @@ class GatewayServer:
 
     async def _alarms(self, _: web.Request) -> web.Response:
         return _json(list(self._client.watch.alarms.values()))
+
+    async def _site(self, _: web.Request) -> web.Response:
+        return _json(self._client.site_versions())
 
     async def _places(self, _: web.Request) -> web.Response:
         return _json(list(self._client.places))

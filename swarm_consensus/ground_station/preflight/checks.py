@@ -21,6 +21,7 @@ from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, astray
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.emulation import emulation_notice
+from swarm_consensus.scenario.fingerprint import takes_updates
 from swarm_consensus.scenario.placement import as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.vehicles.scanners import scan_topic
@@ -297,6 +298,8 @@ def settings_digest(scenario: Scenario) -> str:
     founders = [structs.replace(each, position_m=(each.position_m or [])[2:], heading_rad=0.0) for each in listed]
     # the fingerprint covers the founders' vehicles, and the parameter `seal` overrides `security`
     compared = structs.replace(scenario, robots=founders, vehicles={}, security=None, floor_plan="", included_map=None)
+    if takes_updates(scenario):  # the fingerprint covers the site, which changes without the file
+        compared = structs.replace(compared, bounds_m=[], obstacles=[], parking_m=[], places=[], zones=[], docks=[])
     settings, modules = digest(dump(compared).encode()), sorted(module_digests(scenario).items())
     return f"{settings} {digest(repr(modules).encode())}" if modules else settings
 

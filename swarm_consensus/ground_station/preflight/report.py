@@ -13,6 +13,7 @@ from swarm_consensus.ground_station.preflight.checks import CHECKS, Problem, all
 from swarm_consensus.ground_station.preflight.readiness import Readiness
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Status
+from swarm_consensus.scenario.fingerprint import SITE_SECTIONS
 
 _MARKS = {True: ("✗", "red"), False: ("!", "yellow")}  # for errors and for warnings
 
@@ -79,9 +80,12 @@ def _world(mine: Readiness, config: AgentConfig, text: str, settings: str) -> It
     local = config.fingerprint
     assert local is not None
     if mine.world != local.digest.hex():
-        names = ", ".join(local.differences(mine.sections)) if mine.sections else ""  # version 0.2 reports none
-        where = f" in {names}" if names else ""
-        yield Problem("world", f"world file differs from the local one{where}: copy one to all robots and restart them")
+        names = local.differences(mine.sections) if mine.sections else []  # version 0.2 reports none
+        differs = f"differs from the local one{' in ' * bool(names)}{', '.join(names)}"
+        if local.site and names and {*names} <= {*SITE_SECTIONS}:
+            yield Problem("world", f"site {differs}: 'swarm fleet update' gives all the same", red=False)
+        else:
+            yield Problem("world", f"world file {differs}: copy one to all robots and restart them")
     elif own_settings != settings:
         message = "world file differs from the local one, perhaps in the mission: copy one to all robots"
         yield Problem("world", message, red=False)

@@ -111,6 +111,23 @@ def request_each(
     return not failed
 
 
+def await_request(
+    options: ConsoleOptions, wait: float, begin: Callable[[SwarmClient], Future[Any]]
+) -> tuple[SwarmClient, Future[Any]]:
+    """Run a client that watches the robots until a request has ended, or for at most `wait` s."""
+    files, begun = read_files(options), list[Future[Any]]()
+
+    def make(end: Callable[[], None]) -> ClientNode:
+        node = ClientNode(options, files)
+        node.client.wait_for(wait)
+        node.create_timer(wait, end, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        begun.append(begin(node.client))
+        begun[0].add_done_callback(lambda _: end())
+        return node
+
+    return visit(make).client, begun[0]
+
+
 def serve(options: ConsoleOptions, serving: Callable[[SwarmClient], AbstractContextManager[None]]) -> None:
     """Run a client within `serving` until SIGINT or SIGTERM. Raises `SwarmError` if a file or key is unusable."""
     files = read_files(options)

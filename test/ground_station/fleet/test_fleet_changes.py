@@ -214,7 +214,7 @@ def test_make_keeps_added_robots_and_does_not_bring_retired_ones_back(fleet: Pat
 
 def test_make_completes_an_interrupted_addition(fleet: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(folders, "_write", lambda *_: 1 / 0)
+        patch.setattr(folders, "write_file", lambda *_: 1 / 0)
         with pytest.raises(ZeroDivisionError):
             add(fleet, "d", "rover")
     make("site.yaml", fleet, Starting())

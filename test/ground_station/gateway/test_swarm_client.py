@@ -190,7 +190,7 @@ def test_the_log_takes_all_tasks_of_an_order_or_none(swarm):
     client = swarm.connect("wms")
     swarm.wait(8)
     order = submission(*[client.validator.parse_live(delivery(name)) for name in "aba"])
-    assert not swarm.result(client._start(client.orders.order(order, title_of(order)))).allowed
+    assert not swarm.result(client.start(client.orders.order(order, title_of(order)))).allowed
     assert swarm.result(client.tasks()) == []
 
 
@@ -368,5 +368,5 @@ def test_stops_that_do_not_fit_into_an_answer_come_from_the_board():
         client = swarm.connect("wms")
         swarm.submit(client, {"name": "long", "stops": stops, "data": {"a": "b" * 40}})
         with patch("swarm_consensus.ground_station.client.questions.RADIO_ROOM", 400):
-            assert swarm.result(client._start(client._look_up("long"))).lacks_stops
+            assert swarm.result(client.start(client._look_up("long"))).lacks_stops
             assert len(swarm.result(client.find("long")).stops) == 20
