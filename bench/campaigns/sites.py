@@ -8,6 +8,10 @@ taken out. A run ends when its orders are done and each robot has worked since t
 A run fails on a trap, a livelock, an empty battery while a dock could be reached, a lost or doubled order, a stop that
 the gateway does not report, or a finding of the campaign's judge, such as a contact. A robot that stands for 45 s
 without a fault and then goes on, or an order that fails, counts as a *jam*. ``--trace SEED`` shows one run's course.
+
+With ``--updates``, the same sites meet other faults. One to three updates move stations, and change zones, docks and
+keep-out areas. In a stage of each, the leader, another robot or all lose their power or their radio. A run then also
+fails if a zone is broken, or if the robots and the gateway do not end on the last version.
 """
 
 from __future__ import annotations
@@ -22,6 +26,7 @@ from campaign.findings import CUT_OFF, JAM, failures
 from campaign.runs import run
 from campaign.sites.floors import site_case
 from campaign.sites.tallies import tallied
+from campaign.sites.updates import update_case
 
 COUNTED = {"Failed": "failed", "With a jam": JAM, "Empty with no way to a dock": CUT_OFF, "Deliveries": "delivered"}
 _SHOWN = 10  # runs between two lines of progress
@@ -31,21 +36,24 @@ def main() -> int:
     """Run the seeds, and return 1 if one fails or remains to be run."""
     parser = recorded_options(__doc__, 300)
     parser.add_argument("--trace", type=at_least(0), metavar="SEED", help="print what the robots of this seed do")
+    parser.add_argument("--updates", action="store_true", help="update each site, with faults in mid-update")
     chosen = parser.parse_args()
+    case_of, variant = (update_case, " updates") if chosen.updates else (site_case, "")
     if chosen.trace is not None:
-        findings = run(site_case(chosen.trace, print))
+        findings = run(case_of(chosen.trace, print))
         print(*findings, sep="\n")
         return int(bool(failures(findings)))
     seeds, counts, runs, seconds = range(chosen.first, chosen.first + chosen.runs), Counter[str](), 0, 0.0
-    for runs, tally in enumerate(recorded(partial(tallied, site_case), seeds, chosen), 1):
+    for runs, tally in enumerate(recorded(partial(tallied, case_of), seeds, chosen, variant), 1):
         counts.update(tally.counts)
         seconds += tally.seconds
         progress = [f"{runs} of {len(seeds)} runs, {seconds / runs:.0f} s each"] * (runs % _SHOWN == 0)
         for line in (*tally.violations, *tally.counted, *progress):
             print(line, flush=True)
     row = {"Runs": runs} | {heading: counts[name] for heading, name in COUNTED.items()}
-    print(row)
-    store(row)
+    print(row | ({"Updates": counts["updates"]} if chosen.updates else {}))
+    if not chosen.updates:
+        store(row)
     return int(counts["failed"] > 0 or runs < len(seeds))
 
 

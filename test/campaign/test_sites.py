@@ -16,6 +16,7 @@ from campaign.runs import run
 from campaign.sites.floors import site_case
 from campaign.sites.judge import JAM_S, PATIENCE_S, REPORTED_S, SILENT_S, Sight, SiteJudge
 from campaign.sites.shift import SHIFT_S, shift_case
+from campaign.sites.updates import update_case
 
 from swarm_consensus.ground_station.client.alarms import Alarm, FleetConcerns
 from swarm_consensus.robot.messages import Status
@@ -124,3 +125,10 @@ def test_a_shift_has_all_its_faults_between_its_first_and_its_last_quarter() -> 
 @pytest.mark.parametrize("seed", range(14))
 def test_a_site_has_no_trap_livelock_or_empty_battery(seed: int) -> None:
     assert not failures(run(site_case(seed)))
+
+
+@pytest.mark.slow
+@pytest.mark.release
+@pytest.mark.parametrize("seed", range(7))
+def test_a_site_works_on_through_updates_and_their_faults(seed: int) -> None:
+    assert not failures(run(update_case(seed)))

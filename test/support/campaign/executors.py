@@ -110,7 +110,7 @@ class Executors:
     def _check_pose(self, request: TaskAction, index: int) -> None:
         """A rover that acts at a named place must truly be within its tolerances."""
         x, y, heading = self._pose(index)
-        for place in self._engine.scenario.places:
+        for place in self._engine.site.places:
             distance = math.dist(place.at_m[:2], (x, y))
             if place.parking or place.within_m is None or distance > _AT_PLACE_M:
                 continue

@@ -12,6 +12,7 @@ from campaign.cases import Case
 from campaign.findings import CUT_OFF, JAM, failures
 from campaign.runs import run
 from campaign.sites.script import SiteScript
+from campaign.sites.updates import UpdateScript
 from swarm_consensus.simulation.engine import Engine
 
 QUARTERS = ("first", "second", "third", "last")
@@ -19,10 +20,10 @@ QUARTERS = ("first", "second", "third", "last")
 
 def tallied(case_of: Callable[[int], Case], code: str, seeds: range) -> Tally:
     """Run one seed. The counts have the deliveries, also by quarter, and whether the run has each kind of finding."""
-    (seed,), began, scripts = seeds, time.process_time(), list[SiteScript]()
+    (seed,), began, scripts = seeds, time.process_time(), list[SiteScript | UpdateScript]()
     case = case_of(seed)
 
-    def script(engine: Engine, _: Case) -> SiteScript:
+    def script(engine: Engine, _: Case) -> SiteScript | UpdateScript:
         scripts.append(case.script(engine, case))
         return scripts[0]
 
@@ -31,6 +32,10 @@ def tallied(case_of: Callable[[int], Case], code: str, seeds: range) -> Tally:
     counts = {"failed": int(bool(failed))} | {e: int(any(each.kind == e for each in findings)) for e in (JAM, CUT_OFF)}
     for each in scripts:
         counts |= {"simulated": round(each.engine.time), "delivered": len(each.executors.delivered)}
-        counts |= {"charged": round(100.0 * each.judge.gained), **dict(zip(QUARTERS, each.quarters(), strict=True))}
+        counts |= {"charged": round(100.0 * each.judge.gained)}
+        if isinstance(each, UpdateScript):
+            counts |= {"updates": len(each.updates)}
+        else:
+            counts |= dict(zip(QUARTERS, each.quarters(), strict=True))
     lines = [[f"seed {seed}: {each}" for each in findings if (each in failed) == fails] for fails in (True, False)]
     return Tally(code, seed, seed + 1, time.process_time() - began, counts, *lines)
