@@ -142,6 +142,7 @@ nav:
       - specification/stations.md
       - specification/zones.md
       - specification/dead-spots.md
+      - specification/site-updates.md
       - specification/gateway.md
       - specification/traffic.md
       - specification/autopilots.md
