@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 from office_site import delivery
 from scanning_fleet import scanning
-from two_halls import until
+from two_halls import OPERATED, box, order, until
 
 from swarm_consensus import Simulation
 from swarm_consensus.network.decoded_frame import DecodedFrame
@@ -134,3 +134,25 @@ def test_a_robot_at_a_stop_in_a_dead_spot_does_not_slow_a_teammate_that_is_far_a
     assert sim.state.status[1].speed_rule is SpeedRule.NONE
     until(sim, lambda state: state.positions[0, 0] < -3.5)
     assert sim.state.time < left + 40.0  # the promise would have lasted for over 50 s
+
+
+@pytest.mark.slow
+def test_a_robot_whose_way_is_closed_gives_up_the_area_that_it_has_promised():
+    ends = [(-5, -4.3), (-2.7, 2.7), (4.3, 5)]
+    world = scanning(
+        [[-3, -3.5], [-8, 0]],
+        radio={"range_m": 8, "access_points_m": [[-4, -1], [-4, 3]]},
+        agreement={"computers": ["office"]},
+        mission={"behaviour": "tasks"},
+        obstacles=[{"polygon_m": box(2.9, low, 3.1, high)} for low, high in ends],
+        zones=[{"name": "south", "polygon_m": box(2.7, -4.3, 3.3, -2.7)}],
+        tasks=[{"name": "far", "robots": ["r0"], "stops": [{"at_m": [7, -3.5]}]}],
+        commands=[order(11.8, "close", "south")],
+        **OPERATED,
+    )
+    sim = Simulation(world)
+    areas = sim._loop.agents[0].neighbours.pairing.areas
+    until(sim, lambda _: areas.own is not None and areas.own.area is not None)
+    assert areas.own.area.north < 2.7
+    until(sim, lambda state: state.positions[0, 0] > 6.5)
+    assert sim.state.time < 60.0

@@ -40,6 +40,11 @@ class DeadSpotArea:
             promises.requested = None
         elif promises.own is None and context.neighbours.liveness.has_lease:
             promises.requested = self._about(context.reference[:2], places[: unheard + 1], unheard)
+        elif promises.requested is not None and self._leaves(promises.requested, context.reference[:2], places[0]):
+            promises.requested = None  # as after a door has jammed; the shield would renew the promise without end
+
+    def _leaves(self, area: PromisedArea, here: Array, stop: Array) -> bool:
+        return any(area.distance(x, y) > 0.0 for x, y in self._robot.planner.way(here, stop)[:, :2].tolist())
 
     def _about(self, here: Array, places: list[Array], unheard: int) -> PromisedArea | None:
         """Return the area about the way to the `unheard` first places and back into contact; None if too early."""
