@@ -71,9 +71,8 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.pedestrians import PedestrianJudge  # noqa: PLC0415 - most worlds have none
 
         judges.append(PedestrianJudge(scenario, robots, tell))
-    stations = {model: contact_stations(scenario, model) for model in {robot.model for robot in robots}}
-    if any(stations.values()):
-        judges.append(StationJudge(robots, [stations[robot.model] for robot in robots], 1.0 / scenario.control.rate_hz))
+    if any(stations := contact_stations(scenario, robots)):
+        judges.append(StationJudge(robots, stations, 1.0 / scenario.control.rate_hz))
     judges.append(AssumptionJudge(scenario, robots, tell))
     if any(robot.model.dims == 3 for robot in robots):
         judges.append(SortieJudge(scenario, robots, tell))

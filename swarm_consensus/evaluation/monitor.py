@@ -27,6 +27,7 @@ from swarm_consensus.evaluation.judge import Judge, SiteJudge, holds_territory
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
+from swarm_consensus.evaluation.station_contacts import StationJudge, contact_stations
 from swarm_consensus.evaluation.running import TIME_TOLERANCE, Extreme, PairBound
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
 from swarm_consensus.evaluation.territories import TerritoryJudge
@@ -42,7 +43,7 @@ from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of, is_worker
 from swarm_consensus.scenario.systems import shipped_systems
 from swarm_consensus.scenario.terrain import band_of, levelled, terrain_of
-from swarm_consensus.scenario.world import top_of
+from swarm_consensus.scenario.world import Obstacle, top_of
 from swarm_consensus.simulation.physics.ground import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array, length
@@ -159,16 +160,25 @@ class Monitor:
         shapely.prepare([self._fence, self._closed])
         self._low, self._high = _bounds(self._fence, scenario, self._robots)
 
-    def follow_site(self, world: Scenario, version: int) -> None:
-        """Judge by another site from now on."""
+    def follow_site(self, world: Scenario, version: int, obstacles: list[Obstacle]) -> None:
+        """Judge by another site from now on; see `SiteObserver`."""
         self.settle()
         self._keep_to(world)
+        self._follow_stations(replace(world, obstacles=obstacles))
         known = set(map(type, self.judges))
         self.judges = (*self.judges, *[each for each in self._site_judges(world) if type(each) not in known])
         for judge in self.judges:
             if isinstance(judge, SiteJudge):
                 judge.follow_site(world, version)
         self.add_event(self.steps * self._step, f"version {version} of the site is in force")
+
+    def _follow_stations(self, world: Scenario) -> None:
+        stations = contact_stations(world, self._robots)
+        judge = next((each for each in self.judges if isinstance(each, StationJudge)), None)
+        if judge is not None:
+            judge.stations = stations
+        elif any(stations):
+            self.judges = (*self.judges, StationJudge(self._robots, stations, 1.0 / world.control.rate_hz))
 
     def _site_judges(self, world: Scenario) -> list[SiteJudge]:
         before = replace(world, zones=[])  # a judge that begins now has no rule from before

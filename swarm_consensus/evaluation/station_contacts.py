@@ -29,7 +29,7 @@ class ContactStation(NamedTuple):
     obstacles: frozenset[str]  # as a `Contact` names them
 
 
-def contact_stations(scenario: Scenario, model: VehicleModel) -> list[ContactStation]:
+def _contact_stations(scenario: Scenario, model: VehicleModel) -> list[ContactStation]:
     corridors = [*filter(None, [corridor_of(place, model) for place in scenario.places])]
     if not corridors:
         return []
@@ -42,19 +42,25 @@ def contact_stations(scenario: Scenario, model: VehicleModel) -> list[ContactSta
     return [each for each in found if each.obstacles]
 
 
+def contact_stations(scenario: Scenario, robots: Sequence[PlacedRobot]) -> list[list[ContactStation]]:
+    """Return them for each robot."""
+    stations = {model: _contact_stations(scenario, model) for model in {robot.model for robot in robots}}
+    return [stations[robot.model] for robot in robots]
+
+
 class StationJudge(Judge):
     """A touch is intended if the robot is in the approach of one of its `stations`, and within its speed limit."""
 
     def __init__(self, robots: Sequence[PlacedRobot], stations: Sequence[list[ContactStation]], period: float) -> None:
         self._robots = robots
-        self._stations = stations
+        self.stations = stations
         self._period = period
         self._spans: dict[tuple[str, str], list[list[float]]] = {}  # by robot and obstacle: begin and end, s
 
     def look(self, record: TickRecord) -> None:
         for robot, (x, y) in enumerate(record.truth.position[:, :2].tolist()):
             placed = self._robots[robot]
-            for corridor, obstacles in self._stations[robot]:
+            for corridor, obstacles in self.stations[robot]:
                 is_in = math.dist(corridor.point(-0.5 * corridor.length), (x, y)) < 0.5 * corridor.length + SPEED
                 if is_in and fastest_speed(placed.model, record.truth, robot) <= SPEED:
                     for obstacle in obstacles:

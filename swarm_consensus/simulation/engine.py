@@ -104,13 +104,21 @@ class Observer(Protocol):
 
 @runtime_checkable
 class SiteObserver(Protocol):
-    def follow_site(self, world: Scenario, version: int) -> None:
-        """Receive the world whose site has come into force with this version, before the tick's record."""
+    def follow_site(self, world: Scenario, version: int, obstacles: list[Obstacle]) -> None:
+        """Receive the world whose site has come into force with this version, before the tick's record.
+
+        `obstacles` are numbered as in contacts. Those on that site's map are ``known``.
+        """
         ...
 
 
 def _mapped_solids(scenario: Scenario) -> list[Obstacle]:
     return [each for each in scenario.obstacles if each.known and not each.keep_out]
+
+
+def _is_among(obstacle: Obstacle, mapped: list[Obstacle]) -> bool:
+    """Return whether a simulated obstacle, which an update may have put up, is one of the `mapped` ones."""
+    return structs.replace(obstacle, known=True, from_s=0.0) in mapped
 
 
 class Engine:
@@ -307,8 +315,7 @@ class Engine:
         now, old, new = max(self.time, _INSTANT_S), *[_mapped_solids(each) for each in (self.site, world)]
         obstacles = []
         for each in self.scenario.obstacles:
-            mapped = structs.replace(each, known=True, from_s=0.0)
-            is_gone = mapped in old and mapped not in new and each.until_s is None
+            is_gone = _is_among(each, old) and not _is_among(each, new)
             obstacles.append(structs.replace(each, known=False, until_s=now + _INSTANT_S) if is_gone else each)
         obstacles += [structs.replace(each, known=False, from_s=now) for each in new if each not in old]
         if obstacles != self.scenario.obstacles:
@@ -316,9 +323,10 @@ class Engine:
         self.site = world
         self.site_version = version
         self.devices = (*self.devices, *self._surroundings.follow_site(world))
+        mapped = [structs.replace(each, known=_is_among(each, new)) for each in obstacles]
         for observer in self.observers:
             if isinstance(observer, SiteObserver):
-                observer.follow_site(world, version)
+                observer.follow_site(world, version, mapped)
 
     def _set_obstacles(self, obstacles: list[Obstacle]) -> None:
         self.scenario = structs.replace(self.scenario, obstacles=obstacles)

@@ -10,6 +10,7 @@ import pytest
 from campaign.draft import rectangle
 from experiments.conveyors import CARRIER, LIDARS, WAYS, conveyor_world, handed_over, with_unheard_teammate
 from experiments.rectangles import AMR, BLIND, END_LIDARS, FRONT, NarrowSite, driven
+from site_updates import settle
 
 from swarm_consensus import Simulation
 from swarm_consensus.robot.guidance.docking import _course_error
@@ -203,12 +204,15 @@ def test_a_rectangle_without_a_lease_backs_out_across_the_middle_of_its_charger(
     assert sim.state.positions[0, 0] < -0.8
 
 
-def docked_by_controller(gap):
+def docked_by_controller(gap, is_added=False):
     """Return the verdict of a docking controller that drives straight on at full speed, and where the nose ends, m."""
     world = conveyor_world("nose first", gap=gap, vehicle=AMR) | {"external": {"takeover": ["a"]}, "duration_s": 18}
     world["robots"][0] |= {"position_m": [-1.6, 0], "heading_rad": 0}
     world["places"][0]["controller"] = True
-    sim, drives = Simulation(world), False
+    sim, drives = Simulation(world | {"obstacles": [], "places": [], "tasks": []} if is_added else world), False
+    if is_added:
+        settle(sim, sim.update_site(world))
+        sim.submit(world["tasks"][0])
     while not sim.done:
         drives = drives or (sim.state.status[0] is not None and sim.state.status[0].reason is Reason.NO_INPUT)
         sim.step(commands={"a": [1.0, 0, 0, 0]} if drives else None)
@@ -216,8 +220,9 @@ def docked_by_controller(gap):
 
 
 @pytest.mark.slow
-def test_a_docking_controller_reaches_a_charger_but_gets_no_further_than_its_position_error():
-    verdict, nose = docked_by_controller(0.0)
+@pytest.mark.parametrize("is_added", [False, True], ids=["in the file", "added by an update"])
+def test_a_docking_controller_reaches_a_charger_but_gets_no_further_than_its_position_error(is_added):
+    verdict, nose = docked_by_controller(0.0, is_added)
     assert 0.0 < nose < 0.03 + 0.02 + 0.02  # the position error, the overrun, and the noise
     assert (verdict.metrics["contacts"], verdict.metrics["station_contacts"]) == (0, 1)
 
