@@ -44,6 +44,8 @@ class ZoneApproach:
         The zone for which it waits, or None.
     facing
         The direction of the door, (2,), once the robot has reached its place in the line there; else None.
+    is_paused
+        Whether it has given up its turn, and asks for no lease.
     """
 
     def __init__(self, robot: RobotContext, traffic: ZoneTraffic, access: ZoneAccess | None) -> None:
@@ -65,6 +67,7 @@ class ZoneApproach:
         self._chosen = 0.0  # s, when that was chosen
         self._line: DoorLine | None = None
         self.facing: Array | None = None
+        self.is_paused = False
 
     def review(self, context: TickContext, way: Array | None, touched: set[int], closed: frozenset[int]) -> None:
         """`way` is the robot's path, (k, 2) m; None if it has no goal. It `touched` these zones in this tick."""
@@ -88,7 +91,8 @@ class ZoneApproach:
         is_near = crossing.distance < reach * (2.0 if self.needed & ahead or waits else 1.0)
         is_passable = not ahead & closed and not _is_obstructed(context, crossing)
         self._give_up_turn(now, ahead, touched)
-        self.needed = ahead & self.limited if is_near and is_passable and now > self._paused else set()
+        self.is_paused = now <= self._paused
+        self.needed = ahead & self.limited if is_near and is_passable and not self.is_paused else set()
         missing = ahead - (self._access.held if self._access is not None and self.needed else set())
         self.awaited = min(missing & closed or missing) if missing and is_near else None
         line_place = self._place_in_line(context, gated - touched, now) if is_passable else None

@@ -120,6 +120,8 @@ class ZonesComponent(SystemComponent, SiteFollower):
             self._review(context)
         if access is not None and (coverage := self._coverage) is not None:
             ahead = approach.crossing.later.union(approach.crossing.distances)
+            if approach.is_paused:
+                coverage.give_up(context)
             coverage.update(context, ahead, rule.touched & approach.limited, approach.needed)
             pushed = self._pushes(context) | coverage.sought
             reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed

@@ -64,6 +64,11 @@ class ZoneCoverage:
             self.place = None
             self._missed = 0
 
+    def give_up(self, context: TickContext) -> None:
+        """Stop seeking zones, so that the robot can go to the end of their queues. That needs contact."""
+        if not context.is_unheard:
+            self.sought.clear()
+
     def _place_of_contact(self, context: TickContext) -> Array:
         """Return where it last had contact. That may be the very edge, so in turns it tries nearer an access point."""
         last = self._track[0]

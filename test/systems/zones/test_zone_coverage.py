@@ -97,6 +97,15 @@ def test_a_robot_that_finds_no_contact_at_the_edge_of_the_coverage_tries_nearer_
     assert [place for place, _ in groupby(places)] == [None, (0, 0), (-1, 0), (0, 0)]
 
 
+@pytest.mark.parametrize("is_unheard", [False, True])
+def test_a_robot_that_has_sought_a_zone_gives_up_its_turn_where_it_has_contact(is_unheard: bool) -> None:
+    config = SimpleNamespace(teammates=SimpleNamespace(access_points=()), rate=10, max_age=5)
+    coverage = ZoneCoverage(config, SimpleNamespace(permitted=frozenset(), shut={}, leases=None))
+    coverage.update(SimpleNamespace(tick=0, is_unheard=True), frozenset([0]), set(), {0})
+    coverage.give_up(SimpleNamespace(is_unheard=is_unheard))
+    assert coverage.sought == ({0} if is_unheard else set())
+
+
 @pytest.mark.slow
 def test_a_robot_that_waits_for_a_dock_returns_into_contact() -> None:
     world = store(zones=[], obstacles=[], tasks=[], duration_s=30)
