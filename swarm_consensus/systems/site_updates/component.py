@@ -102,7 +102,7 @@ class SiteUpdatesComponent(SystemComponent):
             message = unpack(packet[len(kinds.SITE) :])
             if isinstance(message, FileOffer):
                 self._is_active = True
-                self._uploads.offer(message.manifest, self._library.folder, self._tick)
+                self._uploads.offer(message.manifest, self._library.folder, self._tick, self._following.has_read_log)
                 for manifest in self._uploads.manifests:
                     self._exchange.begin(manifest, None)
             elif isinstance(message, FileChunk):

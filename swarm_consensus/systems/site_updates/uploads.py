@@ -35,8 +35,11 @@ class Uploads:
     def manifests(self) -> list[Manifest]:
         return list(self._offered)
 
-    def offer(self, manifest: Manifest, own_site: bytes, tick: int) -> None:
-        """Take a manifest from anybody. `own_site` is the digest of the robot's folder."""
+    def offer(self, manifest: Manifest, own_site: bytes, tick: int, has_read_log: bool) -> None:
+        """Take a manifest from anybody. `own_site` is the digest of the robot's folder.
+
+        A replica that may still be replaying its entries refuses nothing: the log may have taken that very update.
+        """
         state, (why, since) = self._machine.state, self._refusals.get(manifest, ("", 0))
         if manifest in self._offered:
             self._offered[manifest] = tick
@@ -44,19 +47,18 @@ class Uploads:
             self.refuse(manifest, why, since)
         elif manifest not in (state.current, state.coming) and tick != self._checked_at and len(self._offered) < _MOST:
             self._checked_at = tick
-            if why := self._objection(manifest, own_site):
-                self.refuse(manifest, why, tick)
-            else:
+            if not (why := self._objection(manifest, own_site)):
                 self._offered[manifest] = tick
+            elif has_read_log:
+                self.refuse(manifest, why, tick)
 
     def _objection(self, manifest: Manifest, own_site: bytes) -> str:
         machine = self._machine
         if machine.state.current is not None:
             return machine.objection(manifest)
         is_first = manifest.number == 2 and succession_of(manifest).before == own_site
-        return machine.unauthorised(manifest) or "it was checked against another site than this robot's" * (
-            not is_first
-        )
+        why = "" if is_first else "it was checked against another site than this robot's"
+        return machine.unauthorised(manifest) or why
 
     def refuse(self, manifest: Manifest, why: str, tick: int) -> None:
         self._offered.pop(manifest, None)

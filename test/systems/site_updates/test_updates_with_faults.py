@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 from scanning_fleet import scanning
 from site_updates import PACKING, SHELF, assert_held, delivery, depot, report, settle, started, versions
-from two_halls import OPERATED, box, until
+from two_halls import OPERATED, box, halls, until
 
 from swarm_consensus import InputError, Simulation
 from swarm_consensus.agreement.errors import StorageError
@@ -69,6 +69,29 @@ def test_an_update_outlasts_its_leader(stage):
     settle(sim, update)
     sim._engine.switch_on(leader)
     until(sim, lambda _: versions(sim) == [2] * 3 and sim.tasks()[0].state == "done")
+    assert_held(sim)
+
+
+def test_an_update_outlasts_a_power_cut_of_all_robots():
+    sim = started(depot())
+    settle(sim, sim.update_site(depot(**WALL)))
+    update = sim.update_site(depot(**MOVED))
+    until(sim, lambda _: update.state == "fetch")
+    restart_with_folder(sim, range(3), depot())
+    settle(sim, update)
+
+
+def test_a_zone_does_not_change_while_its_holder_is_unheard():
+    room = {"name": "room", "polygon_m": box(-1, -5, 8, 5), "capacity": 1}
+    world = halls([[-3, -3], [-6, 0], [-6, 3]], [[4, -3]], zones=[room])
+    sim = Simulation(world)
+    until(sim, lambda state: state.positions[0, 0] > 0.0)
+    sim._engine.radio_cut = frozenset({0})
+    update = sim.update_site(world | {"zones": [room | {"polygon_m": box(5, -5, 8, 5)}]})
+    until(sim, sim.state.time + 10.0)
+    assert (update.state, update.waiting) == ("fetch", ("r0",))
+    sim._engine.radio_cut = frozenset()
+    settle(sim, update)
     assert_held(sim)
 
 
