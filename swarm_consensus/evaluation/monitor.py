@@ -27,8 +27,8 @@ from swarm_consensus.evaluation.judge import Judge, SiteJudge, holds_territory
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
-from swarm_consensus.evaluation.station_contacts import StationJudge, contact_stations
 from swarm_consensus.evaluation.running import TIME_TOLERANCE, Extreme, PairBound
+from swarm_consensus.evaluation.station_contacts import StationJudge, contact_stations
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
 from swarm_consensus.evaluation.territories import TerritoryJudge
 from swarm_consensus.motion.metrics import relative_connectivity
