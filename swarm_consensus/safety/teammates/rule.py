@@ -49,6 +49,7 @@ _STILL = 0.01  # m/s, of a limit that allows no useful motion
 _STUCK_S = 3.0
 _PACE = 0.95  # share of the steady speed at which the setpoint moves, so that the vehicle can catch up
 _PLACED = Hold(Reason.NO_QUORUM, "joining: waiting until no robot relies on its earlier position")
+_DOUBTFUL = Hold(Reason.BLOCKED, "stopped: the log has not confirmed its version of the site; restore the radio")
 
 
 class TeammateRule:
@@ -165,7 +166,8 @@ class TeammateRule:
         step = config.period if self._pace < _STILL else -config.period
         self._stuck = min(max(self._stuck + step, 0.0), _STUCK_S)
         if self._stuck > 0.5 * _STUCK_S:
-            self.impasse = impasse_of(config, peers, [each for each in others if gaps[each] < _STANDOFF], off_floor)
+            near = [each for each in others if gaps[each] < _STANDOFF]
+            self.impasse = _DOUBTFUL if self.doubts_site else impasse_of(config, peers, near, off_floor)
 
     def keep(self, into: Constraints, peers: PeerTable, gain: float) -> None:
         """Keep some gap, since without one the robot could not even back away. Safety does not need this.

@@ -15,6 +15,8 @@ from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.lease import bits_from
+from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.site_updates.authority import unauthorised
@@ -33,6 +35,11 @@ from swarm_consensus.utilities.arrays import Array
 
 _OFFERS_S: Final = 5.0  # for which a robot offers its sites after it has heard one with another
 _AGAIN_S: Final = 2.0  # between two attempts to store them
+
+
+def _has_heard_quorum(liveness: Liveness) -> bool:
+    """Since the robot's start. `Liveness.has_quorum` may at first presume that all robots run."""
+    return liveness.is_quorum(bits_from(liveness.lease.last, liveness.boot + 1))
 
 
 class SiteUpdatesComponent(SystemComponent):
@@ -225,7 +232,7 @@ class SiteUpdatesComponent(SystemComponent):
         if not world.is_site_known and world.other_site < 0:
             world.is_site_known = self._switch.shield.admitted and context.neighbours.liveness.has_lease
         if teammates is not None:
-            self._has_rejoined = self._has_rejoined or context.neighbours.liveness.has_quorum
+            self._has_rejoined = self._has_rejoined or _has_heard_quorum(context.neighbours.liveness)
             teammates.doubts_site = self._doubts_site()
             self._following.keep_doubt(teammates.doubts_site, self._tick)
         if self._is_active:

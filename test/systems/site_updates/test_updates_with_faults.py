@@ -199,6 +199,16 @@ def test_new_walls_wait_for_a_robot_that_could_restart_unheard_and_drive_by_its_
     until(sim, lambda _: versions(sim) == [2] * 3)
 
 
+def test_a_robot_that_crashes_and_restarts_unheard_trusts_its_walls():
+    sim = started(scanning([[-6, -3], [-6, 0], [-6, 3]], control={"starts": "file"}, agreement={}), 5.0)
+    sim._engine.radio_cut = frozenset({2})
+    sim._engine.switch_off(2)
+    sim.step()
+    sim._engine.switch_on(2)
+    until(sim, sim.state.time + 1.0)
+    assert not sim._loop.agents[2].parts.shield.filter.teammates.doubts_site
+
+
 @pytest.mark.slow
 def test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_walls():
     world = scanning([[-6, -3], [-6, 0], [-6, 3]], control={"starts": "anywhere"}, agreement={})

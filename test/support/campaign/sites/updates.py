@@ -174,6 +174,7 @@ class UpdateScript(Script):
             self.findings.append(Finding("update_refused", self.updates[-1].why))
         if not all(each.state == "in_force" for each in self.updates):
             self._due = now + between(rng, 0.0, 10.0)
+            return
         if not self._left or now < self._due or self._ends is not None:
             return
         for _ in range(_ATTEMPTS):
