@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from operator import eq
 from typing import Protocol, runtime_checkable
 
 NOBODY = 255  # stands in for a removed robot whose lease or attempt must run out first
@@ -56,4 +57,4 @@ class Configured(Protocol):
 
 def is_prefix(one: Sequence[str], other: Sequence[str]) -> bool:
     """Return whether one of two rosters begins with the other, so that no index has two meanings."""
-    return all(a == b for a, b in zip(one, other, strict=False))
+    return all(map(eq, one, other))

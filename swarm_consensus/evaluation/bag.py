@@ -45,6 +45,7 @@ _Point, _Quaternion, _Vector3, _Pose = (
 _KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "spheres": 7, "text": 9, "triangles": 11}
 _ADD, _DELETE = 0, 2
 _PROBE = (np.pi, 2.0 * np.pi, 3.0 * np.pi)  # a placeholder for a point, which occurs nowhere else in a message
+_POSE = struct.Struct("=7d")
 _texts = lru_cache(maxsize=8192)(cdr.pack_texts)
 
 
@@ -132,22 +133,29 @@ def clock(now: int) -> bytes:
     return cdr.HEADER + pack_stamp(now)
 
 
-def odometry(now: int, name: str, state: Sequence[float]) -> bytes:
-    """Return a nav_msgs/Odometry from 13 numbers: position, orientation, and body-frame linear and angular velocity."""
-    return cdr.write_numbers(pack_stamp(now) + _texts(WORLD_FRAME, f"{name}/base_link"), state, cdr.ODOMETRY)
+class RobotTopics:
+    """The topics on which a robot has a message in every tick. Each begins with a `stamp`, as `clock` returns it."""
 
+    def __init__(self, name: str) -> None:
+        self.ground_truth, self.odom, self.cmd_vel = [f"/{name}/{each}" for each in ("ground_truth", "odom", "cmd_vel")]
+        self._frames = cdr.pack_texts(WORLD_FRAME, f"{name}/base_link")
+        self._body = cdr.pack_texts(f"{name}/base_link")
 
-def command(now: int, name: str, values: Sequence[float]) -> bytes:
-    """Return a geometry_msgs/TwistStamped from 4 numbers: velocity and yaw rate."""
-    twist = (*values[:3], 0.0, 0.0, values[3])
-    return cdr.write_numbers(pack_stamp(now) + _texts(f"{name}/base_link"), twist, cdr.TWIST)
+    def odometry(self, stamp: bytes, state: Sequence[float]) -> bytes:
+        """Return a nav_msgs/Odometry from position, orientation, and body-frame linear and angular velocity."""
+        return stamp + self._frames + cdr.ODOMETRY.numbers.pack(*state)
+
+    def command(self, stamp: bytes, values: Sequence[float]) -> bytes:
+        """Return a geometry_msgs/TwistStamped from velocity and yaw rate."""
+        x, y, z, yaw_rate = values
+        return stamp + self._body + cdr.TWIST.numbers.pack(x, y, z, 0.0, 0.0, yaw_rate)
 
 
 def transforms(now: int, names: Sequence[str], states: Sequence[Sequence[float]]) -> bytes:
     """Return one tf2_msgs/TFMessage with the poses of all robots, so that a viewer has them all after seeking."""
-    parts, offset = [cdr.HEADER, SIZE.pack(len(names))], SIZE.size
+    parts, offset, stamp = [cdr.HEADER, SIZE.pack(len(names))], SIZE.size, pack_stamp(now)
     for name, state in zip(names, states, strict=True):
-        parts += (pack_stamp(now), _texts(WORLD_FRAME, f"{name}/base_link", offset=offset), _doubles(state[:7]))
+        parts += (stamp, _texts(WORLD_FRAME, f"{name}/base_link", offset=offset), _POSE.pack(*state[:7]))
         offset = 0
     return b"".join(parts)
 

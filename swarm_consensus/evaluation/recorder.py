@@ -123,6 +123,7 @@ class Recorder(TrajectoryDigest):
         self._serialise = bag
         self._markers = markers
         self._names = tuple(names)
+        self._topics = [bag.RobotTopics(name) for name in names]
         self._rate = rate
         self._folder = folder
         self._simulated, self._start = estimates_from is None, estimates_from or 0
@@ -143,8 +144,9 @@ class Recorder(TrajectoryDigest):
         self._declare_optional(record)
         if self._markers is not None:
             self._markers.look(record)
-        now = self._time(record.tick)
-        for topic, message in self._messages(record, now):
+        now, truth = self._time(record.tick), _states(record.truth).tolist()
+        self._write_motion(record, truth, now)
+        for topic, message in self._messages(record, truth, now):
             self._bag.publish(topic, now, message)
 
     def write(self, folder: Path, maps: Iterable[tuple[int, Grid]] | None = None) -> None:
@@ -188,19 +190,23 @@ class Recorder(TrajectoryDigest):
         if record.charge is not None and f"{first}/battery" not in declared:
             self._declare({}, {"battery": "sensor_msgs/msg/BatteryState"})
 
-    def _messages(self, record: TickRecord, now: int) -> Iterator[tuple[str, object]]:
-        """Yield the topics and messages of one tick, at a time in ns."""
+    def _write_motion(self, record: TickRecord, truth: list[list[float]], now: int) -> None:
+        """Write the clock, and the states and commands of all robots, at a time in ns."""
         assert record.measured is not None, "the engine provides the measured odometry"
-        bag, truth = self._serialise, _states(record.truth).tolist()
-        yield "/clock", bag.clock(now)
+        write, stamp = self._bag.write, self._serialise.clock(now)
+        write("/clock", now, stamp)
         rows = truth, record.measured.tolist(), record.command.tolist(), record.alive.tolist()
-        for name, true, measured, command, alive in zip(self._names, *rows, strict=True):
+        for own, true, measured, command, alive in zip(self._topics, *rows, strict=True):
             if self._simulated:
-                yield f"/{name}/ground_truth", bag.odometry(now, name, true)
+                write(own.ground_truth, now, own.odometry(stamp, true))
             if self._simulated or not math.isnan(measured[0]):
-                yield f"/{name}/odom", bag.odometry(now, name, measured)
+                write(own.odom, now, own.odometry(stamp, measured))
             if alive if self._simulated else not math.isnan(command[0]):
-                yield f"/{name}/cmd_vel", bag.command(now, name, command)
+                write(own.cmd_vel, now, own.command(stamp, command))
+
+    def _messages(self, record: TickRecord, truth: list[list[float]], now: int) -> Iterator[tuple[str, object]]:
+        """Yield the other topics and messages of one tick."""
+        bag = self._serialise
         if record.values:
             yield "/values_spread", bag.numbers(_spreads(record.values))
         for topic, table in (("choices", record.choices), ("values", record.values)):

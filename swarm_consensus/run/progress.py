@@ -41,6 +41,7 @@ class ProgressLine:
     def __init__(self, monitor: Monitor, console: Console) -> None:
         self._monitor = monitor
         self._console = console
+        self._is_terminal = console.is_terminal  # which reads the environment
         self._duration = monitor.scenario.duration_s
         self._start: float | None = None  # wall time of the first tick in s; start-up is excluded from the speed
         self._shown = 0.0  # s of wall time at the last update
@@ -57,7 +58,7 @@ class ProgressLine:
 
     def __enter__(self) -> ProgressLine:
         """Start the progress bar."""
-        if self._console.is_terminal:
+        if self._is_terminal:
             self._bar.start()
         return self
 
@@ -65,7 +66,7 @@ class ProgressLine:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         """Remove the progress bar."""
-        if self._console.is_terminal:
+        if self._is_terminal:
             self._bar.stop()
 
     def observe(self, path: Array) -> None:
@@ -76,7 +77,7 @@ class ProgressLine:
         self._reasons.update((robot, each.reason) for robot, each in enumerate(record.status) if each is not None)
         if self._start is None:
             self._start = time.monotonic()
-        if self._console.is_terminal:
+        if self._is_terminal:
             now = time.monotonic()
             if now - self._shown > _REFRESH_S:
                 self._shown = now

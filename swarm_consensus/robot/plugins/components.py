@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
-from typing import Any, TypeVar, cast
+from typing import Any, Final, TypeVar, cast
 
 import numpy as np
 from msgspec import Raw
@@ -30,6 +30,17 @@ from swarm_consensus.utilities.arrays import Array, Vector
 from swarm_consensus.utilities.plugins import PluginError
 
 _Kind = TypeVar("_Kind")
+_EVERY_TICK: Final = (
+    "begin",
+    "act",
+    "observe",
+    "reason_to_hold",
+    "adjust",
+    "closed",
+    "constraints",
+    "status",
+    "refused",
+)
 
 
 class SystemSource:
@@ -62,9 +73,10 @@ class Components:
         self._made: dict[object, SystemComponent | None] = {}  # by the factory of each system
         self.errors: InternalErrors = InternalErrors()
         self.sources: list[SystemSource] = []  # of motion, in the order of their table
-        # the hooks that run several times per tick, without the empty ones
+        # the hooks that run several times per tick, and the components that fill those of every tick
         self._greeters: list[Callable[[int], None]] = []
         self._listeners: list[Callable[[int, int, Message], None]] = []
+        self._with: dict[str, list[SystemComponent]] = {hook: [] for hook in _EVERY_TICK}
         self.take_commands = False
         self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
 
@@ -113,6 +125,7 @@ class Components:
     def _collect_hooks(self) -> None:
         self._greeters = self._overridden("meet")
         self._listeners = self._overridden("hear")
+        self._with = {hook: [part for part in self._all if overrides(part, hook)] for hook in _EVERY_TICK}
 
     def _overridden(self, name: str) -> list[Any]:
         return [getattr(part, name) for part in self._all if overrides(part, name)]
@@ -131,7 +144,7 @@ class Components:
 
     def begin(self, tick: int, packets: Sequence[bytes]) -> Sequence[bytes]:
         """Start a tick, dispatch the packets that are not frames, and return the frames."""
-        for part in self._all:
+        for part in self._with["begin"]:
             try:
                 part.begin(tick)
             except Exception as error:
@@ -150,14 +163,14 @@ class Components:
                 self.errors.drop("a message in a frame", error)
 
     def act(self, position: Vector | None) -> None:
-        for part in self._all:
+        for part in self._with["act"]:
             try:
                 part.act(None if position is None else np.array(position))
             except Exception as error:
                 self.errors.stop(error)
 
     def observe(self, context: TickContext) -> None:
-        for part in self._all:
+        for part in self._with["observe"]:
             try:
                 part.observe(context)
             except Exception as error:
@@ -172,9 +185,7 @@ class Components:
 
     def reason_to_hold(self, binding: bool) -> str | None:
         """Return the first reason to stop among the binding components, or among the others."""
-        if not self._all:
-            return None
-        return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
+        return _first([part.reason_to_hold() for part in self._with["reason_to_hold"] if part.binding == binding])
 
     def intents(self) -> list[Intent]:
         """Return what the systems want now, in the order of the table."""
@@ -183,7 +194,7 @@ class Components:
     def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Raises `PluginError` if a component fails, which stops the robot in this tick."""
         try:
-            for part in self._all:
+            for part in self._with["adjust"]:
                 preferred = part.adjust(situation, preferred)
         except Exception as error:
             raise self.stopped(error) from error
@@ -197,10 +208,10 @@ class Components:
         return PluginError(self.errors.text)
 
     def closed(self) -> list[Closed]:
-        return [disc for part in self._all for disc in part.closed()]
+        return [disc for part in self._with["closed"] for disc in part.closed()]
 
     def add_constraints(self, into: Constraints) -> None:
-        for part in self._all:
+        for part in self._with["constraints"]:
             for each in part.constraints():
                 x, y = float(each.direction[0]), float(each.direction[1])
                 size, label = math.hypot(x, y), Limit("system", name=f"system {each.source}")
@@ -273,7 +284,7 @@ class Components:
     def status(self) -> dict[str, Any]:
         """Return fields of `Status`. Values that several components report for one field are concatenated."""
         found: dict[str, Any] = {}
-        for part in self._all:
+        for part in self._with["status"]:
             for name, reported in self._status_of(part).items():
                 if name not in found:
                     found[name] = reported
@@ -292,7 +303,7 @@ class Components:
 
     def refused(self) -> dict[str, int]:
         found: dict[str, int] = {INTERNAL_ERROR: self.errors.dropped} if self.errors.dropped else {}
-        for part in self._all:
+        for part in self._with["refused"]:
             for cause, count in part.refused().items():
                 found[cause] = found.get(cause, 0) + count
         return found
