@@ -316,7 +316,7 @@ class _Debrief:
             self._notes.append(f"Version {taken.version} of the site is left out: {fault}.")
             return
         if updates.site_of(world) != updates.site_of(self._scenario) or (folder / LAST_SITE).exists():
-            self._monitor.follow_site(world, taken.version)
+            self._monitor.follow_site(world, taken.version, world.obstacles)
             (folder / LAST_SITE).write_text(dump(world), encoding="utf-8")
 
     def write(self, folder: Path) -> None:
