@@ -187,8 +187,9 @@ class LogHost:
             replica.node.step(message)
 
     def _propose(self, replica: Replica) -> None:
+        leads = self.leads
         for client in self.clients.values():
-            client.act(self.leads)
+            client.act(leads)
         data = None if self._owes_repairs else self._requests.due(self._tick)
         entry = b"" if data is None else self._deduplicate(replica, data, self._own)
         if entry and not replica.node.propose(entry):

@@ -55,7 +55,7 @@ class SilenceStore:
     def update(self, tick: int) -> None:
         """Store the robots that have had no grant for `lost_after`, and release the others once that is durable."""
         config, lease = self._config, self._lease
-        newest = [max(last, forgotten) for last, forgotten in zip(lease.last, lease.forgotten, strict=True)]
+        newest = [*map(max, lease.last, lease.forgotten)]
         silent = [robot for robot, granted in enumerate(newest) if granted < tick - config.lost_after]
         bits = bits_of(silent)
         if bits != self._saved and (self._saved >= 0 or tick % config.rate == 0):

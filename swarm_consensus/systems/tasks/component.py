@@ -294,11 +294,6 @@ class TasksComponent(SystemComponent, SiteFollower):
 
     def status(self) -> Mapping[str, Any]:
         board, execution, deck = self.board, self._worker.execution, self._deck.state
-        stranded = [
-            (part.robot, f"task {entry.task.name} is stranded on {part.robot} {at(part.place)}: {part.stranded}")
-            for entry, part in (*board.held.values(), *board.booked.values())
-            if part.stranded
-        ][:SHOWN]
         report = TaskStatus(
             self._worker.activity,
             triggers=self._trigger_count,
@@ -307,14 +302,17 @@ class TasksComponent(SystemComponent, SiteFollower):
             failed=board.counts["failed"],
             cancelled=board.counts["cancelled"],
             outcomes=self._outcomes(),
-            stranded=tuple([text for _, text in stranded]),
-            stranded_on=tuple([robot for robot, _ in stranded]),
             action_error=self._deck.recent_error,
             load=deck.load,
             out_of_service=self._worker.out_of_service,
             alarm=self._alarm(),
             pictures=tuple(self._pictures),
         )
+        for entry, part in (*board.held.values(), *board.booked.values()):
+            if part.stranded and len(report.stranded) < SHOWN:
+                where = f"on {part.robot} {at(part.place)}"
+                report.stranded += (f"task {entry.task.name} is stranded {where}: {part.stranded}",)
+                report.stranded_on += (part.robot,)
         if execution is not None:
             report.task = execution.task
             report.number = execution.number
@@ -351,10 +349,10 @@ class TasksComponent(SystemComponent, SiteFollower):
 
     @property
     def _is_held_by_links(self) -> bool:
-        execution, context = self._worker.steering, self._context
+        execution, context = self._worker.execution, self._context
         if context is None or execution is None or execution.trip is None or execution.trip.watch.idle <= HELD_S:
             return False
-        return any(limit.kind in ("link", "sight") for limit in context.active)
+        return self._worker.steering is not None and any(limit.kind in ("link", "sight") for limit in context.active)
 
     def leave(self) -> bool:
         """Hand the task back, so that another robot need not wait for the lease to end. A load stays on board."""

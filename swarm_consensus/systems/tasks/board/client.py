@@ -148,19 +148,21 @@ class TaskClient(LogClient):
             if not board.is_filed(task.name):
                 break
             self._next_filed += 1
-        self._expire(leads)
-        if leads:
-            self._strand_overdue()
-        if leads and self.is_current:
+        if not leads:
+            self._grantor.overdue({}, self._tick, leads)  # so that it counts anew when it leads again
+            return
+        self._expire()
+        self._strand_overdue()
+        if self.is_current:
             self._submit_filed()
             self._check_next()
 
-    def _expire(self, leads: bool) -> None:
+    def _expire(self) -> None:
         """End the first lease that has had neither a renewal nor a keep-alive."""
-        held, tick = self._board.held.values() if leads else (), self._tick
+        held, tick = self._board.held.values(), self._tick
         parts = {part.token: part for _, part in held if not part.stranded and part.due <= tick}
         leases = Place(len(parts), [PermitGrant(0, token, part.renewed) for token, part in parts.items()])
-        for overdue in self._grantor.overdue({TASKS: leases}, tick, leads):
+        for overdue in self._grantor.overdue({TASKS: leases}, tick, leads=True):
             part = parts[overdue.token]
             if not self._keep_alives.is_alive(part, tick - self._lease.lease_ticks, tick):
                 self._send("expiry", Expire(part.token, part.renewed, tick, self._keep_alives.place_of(part)))

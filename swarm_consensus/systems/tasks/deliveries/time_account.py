@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Container, Iterator, Mapping, Sequence
+from functools import lru_cache
 from typing import Any
 
 from swarm_consensus.evaluation.judge import Sheet
@@ -101,7 +102,12 @@ def use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
 def _slowing(status: Status) -> str:
     if status.speed_rule is not SpeedRule.NONE:
         return str(status.speed_rule.value)
-    kinds = set(map(kind_of_label, status.active))
+    return _slowing_limits(status.active)
+
+
+@lru_cache(maxsize=256)
+def _slowing_limits(labels: tuple[str, ...]) -> str:
+    kinds = set(map(kind_of_label, labels))
     if not kinds:
         return "turning and accelerating"
     return "other robots" if kinds & {"near", "link", "sight"} else "obstacles"

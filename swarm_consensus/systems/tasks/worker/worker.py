@@ -278,7 +278,9 @@ class TaskWorker:
     @property
     def steering(self) -> Execution | None:
         """The running execution, unless the robot has to leave a dock first."""
-        return None if self._is_docking and self.state is not WorkerState.AT_STOP else self._running
+        if self.state is WorkerState.WORKING:
+            return None if self._is_docking else self.execution
+        return self._running
 
     def intent(self) -> Intent | None:
         """Return that of the execution, or else the way to where the robot parks."""
