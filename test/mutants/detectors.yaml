@@ -7,6 +7,7 @@ a braking vehicle may turn towards a zone: test/systems/zones/test_speed_limits.
 a broadcast delivers on echoes: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast echoes every value: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast needs only a majority: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
+a changed zone does not wait for its holder: test/systems/site_updates/test_updates_with_faults.py::test_a_zone_does_not_change_while_its_holder_is_unheard
 a claim holds without a grant: test/safety/test_territory_rules.py::test_a_claim_is_held_only_once_it_is_granted_and_dates_from_then
 a claim ignores other claims: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 a claim ignores robots inside it: test/safety/test_territory_rules.py::test_a_claim_that_contains_another_robot_is_not_held
@@ -120,6 +121,7 @@ a report counts from the start of its author: test/safety/test_restarted_witness
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
 a restart ends a promised area: test/safety/test_promised_areas.py::test_a_robot_that_has_started_stands_until_a_quorum_has_heard_it_or_any_promise_has_expired
+a restart ends the doubt about the site: test/systems/site_updates/test_updates_with_faults.py::test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_walls
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
@@ -142,8 +144,11 @@ a robot off the floor moves: test/safety/test_teammate_rule.py::test_a_robot_out
 a robot pairs inside the separation: test/worlds/test_dead_spots.py::test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair
 a robot pairs without a promise: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
 a robot proposes orders that are already committed: test/ground_station/gateway/test_swarm_client.py::test_a_follower_keeps_working_during_a_stream_of_orders
+a robot reports a site that it has not stored: test/systems/site_updates/test_updates_with_faults.py::test_a_full_disk_leaves_the_old_version_in_force_until_it_has_room
+a robot reports the joint stage before it obeys both sites: test/systems/site_updates/test_updates.py::test_a_robot_first_leaves_what_an_update_closes[keep-out area]
 a robot starts without a confirmed view: test/robot/test_roll_call.py::test_robots_that_leave_their_start_all_know_each_other
 a robot stays below a descending drone: test/worlds/test_landings.py::test_the_column_below_a_failsafe_landing_is_cleared[-failures0]
+a robot switches to a site that it does not meet: test/systems/site_updates/test_updates.py::test_a_robot_first_leaves_what_an_update_closes[keep-out area]
 a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a robot that keeps failing stays in service: test/systems/tasks/deliveries/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
@@ -218,6 +223,7 @@ any link with a witness is released: test/safety/test_topology_control.py::test_
 any picture beside a lane replaces its own: test/systems/tasks/surveys/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 any program counts as a joystick: test/worlds/test_true_bodies.py::test_only_the_takeover_input_lifts_the_stop_out_of_contact
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
+anybody may update the site: test/systems/site_updates/test_updates_with_faults.py::test_robots_refuse_the_signature_of_a_commander[2]
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
 corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them
@@ -240,6 +246,7 @@ links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
 multirotors do not pass at another level: test/systems/right_of_way/test_levels.py::test_flyers_pass_over_each_other_where_there_is_height[0]
 new entries outpace repairs: test/systems/shared_log/test_large_log.py::test_followers_catch_up_although_new_commands_could_take_the_whole_budget
+new walls do not wait for a robot that drives by its scans: test/systems/site_updates/test_updates_with_faults.py::test_new_walls_wait_for_a_robot_that_could_restart_unheard_and_drive_by_its_scans[crash_s-change1-1]
 no pictures from the edge of a closed space: test/systems/tasks/surveys/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
 no robot goes ahead of another: test/systems/right_of_way/test_priorities.py::test_robot_overtakes_others_but_none_that_escapes[False]
 no teammate hides in a shadow: test/safety/test_teammate_rule.py::test_robots_meet_at_a_blind_corner_without_touching
@@ -355,6 +362,7 @@ the gate checks no turn beside what has come near: test/worlds/test_true_bodies.
 the gate forgets its commands: test/safety/test_rectangle.py::test_a_command_that_has_not_taken_effect_counts_as_momentum
 the gate ignores speed limits: test/systems/zones/test_speed_limits.py::test_the_gate_limits_a_command_from_any_controller
 the gate ignores the rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
+the gate ignores the speed limits of an update: test/systems/site_updates/test_updates.py::test_the_gate_limits_any_command_in_a_new_slow_zone
 the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the gateway takes any token: test/ground_station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
@@ -374,6 +382,7 @@ the seen floor ignores the scanner's error: test/safety/test_rectangle.py::test_
 the shield ignores a stop: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason3]
 the shield ignores an announced stop: test/safety/test_shield.py::test_an_announced_stop_is_kept_and_cannot_be_shortened
 the shield ignores stale neighbours: test/safety/test_shield.py::test_stale_data_stops_the_setpoint_although_the_caller_names_no_stop
+the shield keeps the old walls: test/systems/site_updates/test_updates.py::test_a_robot_drives_around_a_new_wall_and_through_one_that_is_gone[kinematic]
 the shield's gate has no rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the shield's gate has no teammates: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
 the tick sends a command that the gate has not recorded: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it

@@ -10,10 +10,10 @@ import pytest
 from mutants.catalogue import PACKAGE, ROOT, read_detectors, read_groups, read_mutants
 
 MUTANTS, DETECTORS = read_mutants(), read_detectors()
-# Those of docs/specification that have no number: in guarantees.md, agreement.md, tasks.md and stations.md.
+# Those of docs/specification that have no number: in the pages on guarantees, agreement, tasks, stations and updates.
 UNNUMBERED = {
     *("shield", "partitions", "motion lease", "commands that pass through", "position errors", "reconnection"),
-    *("world files", "charger's limit"),
+    *("world files", "site updates", "charger's limit"),
     *("commands take effect once", "linearizable reads", "membership changes", "logs never mix", "damaged files"),
     *("squads", "a leader emerges"),
     *("no load is taken twice", "actions run once", "rounds keep their work"),

@@ -112,6 +112,15 @@ def test_the_first_zones_of_a_site_are_obeyed():
     assert_held(sim)
 
 
+def test_the_gate_limits_any_command_in_a_new_slow_zone():
+    world = halls([[1, 0], [-6, 3]], [])
+    sim = started(world)
+    settle(
+        sim, sim.update_site(world | {"zones": [{"name": "slow", "polygon_m": box(0, -5, 2, 5), "speed_m_s": 0.25}]})
+    )
+    assert 0.2 < sim._loop.agents[0].parts.shield.gate.share((1.0, 0.0, 0.0), 0.0, sim._engine.tick - 1) < 0.25
+
+
 def test_the_lease_on_a_removed_zone_ends_and_those_that_waited_go_on():
     room = {"name": "room", "polygon_m": box(-1, -5, 8, 5), "capacity": 1}
     world = halls([[-3, -3], [-6, 3]], [[4, -3], [4, 3]], zones=[room])

@@ -136,15 +136,18 @@ def test_of_two_concurrent_updates_one_wins_and_the_other_is_told():
     until(sim, lambda _: versions(sim) == [2] * 3)
 
 
-def test_robots_refuse_the_signature_of_a_commander(monkeypatch):
+@pytest.mark.parametrize("version", [1, 2])
+def test_robots_refuse_the_signature_of_a_commander(monkeypatch, version):
     keys = OPERATED | {"operators": [*OPERATED["operators"], {"name": "bob", "role": "commander"}]}
     sim = started(depot(**keys))
+    if version == 2:
+        settle(sim, sim.update_site(depot(**keys, **WALL)))
     with pytest.raises(InputError, match="bob is commander"):
         sim.update_site(depot(**keys, **MOVED), signed_by="bob")
     monkeypatch.setattr(simulated, "_key_of", lambda *_: simulated_key(b"halls", "operator", "bob"))
     update = sim.update_site(depot(**keys, **MOVED))
     until(sim, lambda _: update.state == "refused")
-    assert ("bob is no administrator" in update.why, versions(sim)) == (True, [1] * 3)
+    assert ("bob is no administrator" in update.why, versions(sim)) == (True, [version] * 3)
 
 
 @pytest.mark.parametrize(

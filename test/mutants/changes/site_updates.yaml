@@ -1,0 +1,62 @@
+# Faults that each remove one rule on which the guarantees for updates of the site rest.
+a robot switches to a site that it does not meet:
+  file: robot/parts.py
+  old: shield.is_driving and not change.is_met(shield)
+  new: 'False'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+the shield keeps the old walls:
+  file: safety/filter.py
+  old: |-
+    config = self._config
+            self._space = FreeSpace(config.obstacles, config.fence)
+  new: config = self._config
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+the gate ignores the speed limits of an update:
+  file: safety/gate.py
+  old: |-
+    a new site needs."""
+            self._body = body
+            self._zones = zones
+  new: |-
+    a new site needs."""
+            self._body = body
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a robot reports a site that it has not stored:
+  file: systems/site_updates/component.py
+  old: 'if obeys and following.is_stored:'
+  new: 'if obeys:'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a robot reports the joint stage before it obeys both sites:
+  file: systems/site_updates/component.py
+  old: (following.obeys_both and self._is_slow_enough)
+  new: 'True'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+new walls do not wait for a robot that drives by its scans:
+  file: systems/site_updates/excuses.py
+  old: config.teammates is not None and not has_same_floor(old, new)
+  new: 'False'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a changed zone does not wait for its holder:
+  file: systems/site_updates/excuses.py
+  old: if zone not in new.zones and zone.name in zones.places
+  new: if False
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a restart ends the doubt about the site:
+  file: systems/site_updates/component.py
+  old: self._has_rejoined = self._store.sites.is_doubtful
+  new: self._has_rejoined = False
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+anybody may update the site:
+  file: systems/site_updates/machine.py
+  old: self.unauthorised(manifest) or self._out_of_turn(manifest)
+  new: self._out_of_turn(manifest)
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
