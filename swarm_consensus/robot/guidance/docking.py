@@ -56,7 +56,7 @@ class Docking:
     def step(self, pose: VehiclePose, setpoint: Array, is_inside: bool, is_tied: bool) -> Override:
         """Advance by one tick, and return how to move. `is_inside`: the shield has admitted it to the corridor.
 
-        A rover that `is_tied` by a link keeps pulling, since another attempt would end at the same place.
+        A rover that `is_tied` by a link or an old state keeps pulling: another attempt would end at the same place.
         """
         corridor, stopping = self._corridor, self._stopping
         self.awaits_controller = False

@@ -20,6 +20,7 @@ from swarm_consensus.motion.behaviour import Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.destination_queue import DestinationQueue, Onward, Rivals
 from swarm_consensus.robot.guidance.docking import Docking
@@ -33,6 +34,7 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.safety.limits import Limit
 from swarm_consensus.utilities.arrays import spatial
 
 THERE: Final = 0.3  # m, within which a destination is reached
@@ -54,6 +56,12 @@ class TripOutcome(Enum):
     ARRIVED = "arrived"
     BLOCKED = "blocked"
     UNREACHABLE = "unreachable"  # blocked, and the map has no path
+
+
+def _is_stale(limit: Limit, context: TickContext, config: AgentConfig) -> bool:
+    """Return whether a limit comes from a robot that is no longer heard, and so may be anywhere in a growing region."""
+    oldest = context.tick - config.max_age
+    return limit.kind == "near" and limit.robot is not None and context.neighbours.newest(limit.robot) < oldest
 
 
 class Trip:
@@ -279,7 +287,7 @@ class Trip:
             positioning = Positioning(config, destination.within, destination.heading, destination.within_angle)
         self._positioning = positioning
         if isinstance(positioning, Docking):
-            is_tied = any(limit.is_link for limit in context.active)
+            is_tied = any(limit.is_link or _is_stale(limit, context, config) for limit in context.active)
             return positioning.step(pose, situation.position, context.corridor is not None, is_tied)
         target = situation.position.copy()
         target[: self._dims] = self.target[: self._dims]

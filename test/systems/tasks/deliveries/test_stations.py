@@ -10,6 +10,7 @@ import pytest
 import yaml
 from experiments.conveyors import conveyor_world
 from experiments.docking import STATION, VEHICLES, arrival_of, dock, station_world
+from scanning_fleet import scanning
 from two_halls import OPERATED
 
 from swarm_consensus import InputError, Simulation
@@ -67,6 +68,19 @@ def test_a_rover_whose_link_ends_in_the_corridor_takes_a_territory_and_docks():
         "duration_s": 45,
     }
     assert_docked(dock(world, "kinematic", leaves=False)[0])
+
+
+@pytest.mark.slow
+def test_a_rover_docks_although_the_radio_ends_in_the_corridor():
+    """The region in which its teammate may be then grows, and holds it for some seconds on each attempt."""
+    place = {"name": "belt", "at_m": [0, 0], "heading_rad": 0.0, "approach_m": 1.2}
+    task = {"name": "tote", "robots": ["r0"], "stops": [{"place": "belt", "action": "scan"}]}
+    keys = {"places": [place], "tasks": [task], "agreement": {"voters": ["r1"]}, "mission": {"behaviour": "tasks"}}
+    sim = Simulation(scanning([[-2.5, 0], [0.5, 2]], **keys, duration_s=45))
+    until(sim, lambda: sim.state.positions[0, 0] > -0.9)
+    while sim.state.positions[0, 0] < -0.05:
+        sim._engine.radio_cut = frozenset({0})
+        assert sim.step().positions[0, 0] > -1.0
 
 
 def test_a_rover_that_restarts_in_the_corridor_goes_on():
