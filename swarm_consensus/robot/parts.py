@@ -121,8 +121,7 @@ class Parts:
         """Switch to the site that is due, unless the robot must first leave what that closes."""
         change, shield = self.site.change, self.shield
         assert change is not None
-        self.site.is_deferred = shield.is_driving and not change.is_met(shield)
-        if self.site.is_deferred:
+        if self.site.defer():
             return
         following = cast(AgentConfig, change.following)
         is_new_map = self.site.switch(following)

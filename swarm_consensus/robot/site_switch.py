@@ -63,6 +63,13 @@ class SiteSwitch:
             self.change = SiteChange(self._config, following)
             self.is_deferred = False
 
+    def defer(self) -> bool:
+        """Set and return `is_deferred`. A rover that is starting will leave too, if its site was once the fleet's."""
+        change, shield = self.change, self.shield
+        is_starting = shield.is_placed and not shield.admitted and self._config.vehicle.dims == 2 and self.version > 0
+        self.is_deferred = change is not None and (shield.is_driving or is_starting) and not change.is_met(shield)
+        return self.is_deferred
+
     def switch(self, following: AgentConfig) -> bool:
         """Write the site that is due into the robot's configuration, and return whether its map or zones differ."""
         config = self._config

@@ -44,7 +44,7 @@ byte restored;               /* the highest version on the disk at the start */
 bool must_read, has_read;
 byte joined_during;
 byte disk_current, disk_coming;
-bool disk_doubt;
+bool disk_doubt, disk_both;
 byte report, excuse;         /* on their way to the log: twice the version, plus 1 for the joint stage */
 bool absent;                 /* a leader may still believe that it has left */
 
@@ -73,7 +73,7 @@ bool absent;                 /* a leader may still believe that it has left */
 #define DRIVES (mode == RUNNING && !DOUBTS)
 #define TO_STORE_CURRENT (HAS(BIT(current[applied])) -> current[applied] : disk_current)
 #define TO_STORE_COMING (HAS(BIT(coming[applied])) -> coming[applied] : 0)
-#define IS_STORED (disk_current == TO_STORE_CURRENT && disk_coming == TO_STORE_COMING)
+#define IS_STORED (disk_current == TO_STORE_CURRENT && disk_coming == TO_STORE_COMING && disk_both == OBEYS_BOTH)
 #ifdef VOLATILE
 #define MAY_REPORT true
 #else
@@ -113,8 +113,8 @@ inline stop() {
 
 inline start() {
     restored = (disk_coming -> disk_coming : disk_current);
-    obeyed = (disk_current -> BIT(disk_current) | BIT(disk_coming) : BIT(1));
-    fetched = obeyed | BIT(1);
+    obeyed = (disk_current -> BIT(disk_current) | (disk_both -> BIT(disk_coming) : 0) : BIT(1));
+    fetched = BIT(disk_current) | BIT(disk_coming) | BIT(1);
 #ifndef FORGETS_DOUBT
     must_read = disk_doubt
 #endif
@@ -141,7 +141,9 @@ active proctype world() {
         :: d_step {
             mode == RUNNING && FOLLOWS && HAS(BIT(current[applied]));
             obeyed = (joint[applied] && HAS(BOTH) -> BOTH : BIT(current[applied])) }
-        :: d_step { mode == RUNNING && FOLLOWS; disk_current = TO_STORE_CURRENT; disk_coming = TO_STORE_COMING }
+        :: d_step {
+            mode == RUNNING && FOLLOWS;
+            disk_current = TO_STORE_CURRENT; disk_coming = TO_STORE_COMING; disk_both = OBEYS_BOTH }
         :: d_step { mode == RUNNING && disk_doubt && !DOUBTS && IS_STORED; disk_doubt = false }
         :: d_step {
             mode == RUNNING && FOLLOWS && coming[applied] && HAS(BIT(coming[applied])) && MAY_REPORT &&

@@ -41,13 +41,13 @@ class SiteFollowing:
         self._restore()
 
     def _restore(self) -> None:
-        """A robot that has stored an update may have reported that it obeys both versions, so it starts with both."""
+        """A robot that may have reported that it obeys both versions starts with both."""
         versions = [each for each in (self._store.sites.current, self._store.sites.coming) if each is not None]
         for each in versions:
             with suppress(BundleFault):
                 self._library.add(digest_of(each.manifest), each.data)
         digests = [digest_of(each.manifest) for each in versions]
-        config = self._library.joint(*digests) if len(digests) == 2 else None
+        config = self._library.joint(*digests) if len(digests) == 2 and self._store.sites.obeys_both else None
         config = config or (self._library.config(digests[0]) if self._store.sites.current else None)
         if config is not None:
             self._restored = versions[-1].manifest.number
@@ -107,7 +107,7 @@ class SiteFollowing:
         """A robot that lacks the version in force keeps the one that it has."""
         state, stored = self._machine.state, self._store.sites
         current = self._version(state.current) or (stored.current if state.current is not None else None)
-        return replace(stored, current=current, coming=self._version(state.coming))
+        return replace(stored, current=current, coming=self._version(state.coming), obeys_both=self.obeys_both)
 
     def _version(self, manifest: Manifest | None) -> StoredVersion | None:
         data = None if manifest is None else self._library.data(digest_of(manifest))

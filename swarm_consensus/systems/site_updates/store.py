@@ -24,8 +24,9 @@ class StoredSites(msgspec.Struct, array_like=True, frozen=True):
 
     version: Literal[1] = 1  # of this format
     current: StoredVersion | None = None
-    coming: StoredVersion | None = None  # the robot may have reported that it obeys this one too
+    coming: StoredVersion | None = None
     is_doubtful: bool = False  # the robot has rejoined, and the fleet may have gone on without it
+    obeys_both: bool = False  # it may have reported that
 
 
 _decoder = msgspec.msgpack.Decoder(StoredSites)

@@ -1,7 +1,7 @@
 # Faults that each remove one rule on which the guarantees for updates of the site rest.
 a robot switches to a site that it does not meet:
-  file: robot/parts.py
-  old: shield.is_driving and not change.is_met(shield)
+  file: robot/site_switch.py
+  old: not change.is_met(shield)
   new: 'False'
   origin: docs/specification/site-updates.md
   guarantee: site updates

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+import shapely
 from msgspec.structs import replace
 from scanning_fleet import scanning
 from site_updates import PACKING, SHELF, assert_held, delivery, depot, report, settle, started, versions
@@ -79,6 +80,23 @@ def test_an_update_outlasts_a_power_cut_of_all_robots():
     until(sim, lambda _: update.state == "fetch")
     restart_with_folder(sim, range(3), depot())
     settle(sim, update)
+
+
+@pytest.mark.parametrize("stage", ["joint", "in_force"])
+def test_a_robot_that_restarts_in_a_new_keep_out_area_leaves_it(stage):
+    world = halls([[-6, -3], [-6, 0], [-2, 3]], []) | {"mission": {"behaviour": "external"}}
+    sim = started(world)
+    sim.step(goals={"r2": (0, 3)})
+    until(sim, lambda state: state.positions[2, 0] > -0.2)
+    sim.step(goals={"r2": None})
+    update = sim.update_site(world | {"obstacles": [{"polygon_m": box(-0.5, 2.5, 1, 4), "keep_out": True}]})
+    until(sim, lambda _: update.state == "joint")
+    sim._engine.switch_off(2)
+    until(sim, lambda _: update.state == stage)
+    sim.step()
+    sim._engine.switch_on(2)
+    until(sim, lambda state: versions(sim) == [2] * 3 and not state.status[2].is_stopped)
+    assert not shapely.box(-0.5, 2.5, 1, 4).dwithin(shapely.Point(sim.state.positions[2]), 0.3)
 
 
 def test_a_zone_does_not_change_while_its_holder_is_unheard():
