@@ -95,7 +95,7 @@ class Place:
     waiting: list[int] = field(default_factory=list)  # FIFO queue of robots
 
 
-class _State(msgspec.Struct, array_like=True):
+class _Snapshot(msgspec.Struct, array_like=True):
     last_token: int
     places: dict[str, tuple[list[PermitGrant], list[int]]]
     stated: dict[str, int] = {}  # the permits by resource, as the last `AskOf` has stated them
@@ -103,7 +103,7 @@ class _State(msgspec.Struct, array_like=True):
 
 _encoder = msgspec.msgpack.Encoder()
 _request_decoder: msgspec.msgpack.Decoder[Request] = msgspec.msgpack.Decoder(Request)
-_state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State)
+_state_decoder: msgspec.msgpack.Decoder[_Snapshot] = msgspec.msgpack.Decoder(_Snapshot)
 
 
 def read(data: bytes) -> Request | None:

@@ -100,7 +100,7 @@ class Judge:
         return ()
 
 
-class SiteJudge(Judge):
+class SiteRulesJudge(Judge):
     """A shipped evaluator whose rules belong to the site."""
 
     def follow_site(self, world: Scenario, version: int) -> None:

@@ -23,7 +23,7 @@ from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord, assigns_slots
 from swarm_consensus.evaluation.frame_network import FrameNetwork
-from swarm_consensus.evaluation.judge import Judge, SiteJudge, holds_territory
+from swarm_consensus.evaluation.judge import Judge, SiteRulesJudge, holds_territory
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
@@ -168,7 +168,7 @@ class Monitor:
         known = set(map(type, self.judges))
         self.judges = (*self.judges, *[each for each in self._site_judges(world) if type(each) not in known])
         for judge in self.judges:
-            if isinstance(judge, SiteJudge):
+            if isinstance(judge, SiteRulesJudge):
                 judge.follow_site(world, version)
         self.add_event(self.steps * self._step, f"version {version} of the site is in force")
 
@@ -180,10 +180,10 @@ class Monitor:
         elif any(stations):
             self.judges = (*self.judges, StationJudge(self._robots, stations, 1.0 / world.control.rate_hz))
 
-    def _site_judges(self, world: Scenario) -> list[SiteJudge]:
+    def _site_judges(self, world: Scenario) -> list[SiteRulesJudge]:
         before = replace(world, zones=[])  # a judge that begins now has no rule from before
         found = [each for e in shipped_systems(world) for each in e.judges(before, self._robots, self.add_event)]
-        return [each for each in found if isinstance(each, SiteJudge)]
+        return [each for each in found if isinstance(each, SiteRulesJudge)]
 
     def _appoint(self, robots: Sequence[PlacedRobot]) -> tuple[Judge, ...]:
         return judges_of(self.scenario, robots, self.add_event)

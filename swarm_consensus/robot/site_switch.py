@@ -9,14 +9,13 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Final
+from typing import Final, Protocol
 
 import numpy as np
 import shapely
 
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.site_change import SiteChange
@@ -24,6 +23,13 @@ from swarm_consensus.safety.site_change import SiteChange
 MAP_FIELDS: Final = ("obstacles", "walls", "fence", "parking")
 _SITE_FIELDS: Final = (*MAP_FIELDS, "zones", "corridors", "teammates", "joint", "fingerprint")
 _SLIVER: Final = 1e-6  # m^2
+
+
+class SiteComparison(Protocol):
+    """What `WorldCheck` knows of the sites of other robots."""
+
+    is_site_known: bool
+    other_site: int
 
 
 class SiteSwitch:
@@ -52,7 +58,7 @@ class SiteSwitch:
         self.version = 1
         self.is_deferred = False
         self.is_outdated: Callable[[], bool] = lambda: False
-        self.world: WorldCheck
+        self.world: SiteComparison
         self.shield: Shield
 
     def ask_for(self, following: AgentConfig) -> None:

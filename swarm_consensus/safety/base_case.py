@@ -37,6 +37,8 @@ class BaseCase:
         Why the vehicle must get no command; None if the invariants hold.
     retreat
         The velocity with which the setpoint can establish them, m/s; None if it must stay.
+    applies
+        Whether the filter controlled the vehicle in the last tick.
     """
 
     def __init__(
@@ -56,6 +58,7 @@ class BaseCase:
         self._way: Vector = (0.0, 0.0, 0.0)  # m, sum of the displacements that would remove each lack
         self.hold: Hold | None = None
         self.retreat: Vector | None = None
+        self.applies = False
 
     def note_placement(self) -> None:
         self._is_due = True
@@ -63,15 +66,18 @@ class BaseCase:
 
     def waive(self) -> None:
         """Skip this tick's check, because the filter does not control the vehicle."""
+        self.applies = False
         self.hold = None
         self.retreat = None
 
     def check(self, is_admitted: bool) -> None:
         """Check the invariants. They are established only once the robot `is_admitted`, and so knows all others."""
+        self.applies = True
         self._is_due = self._is_due or self._is_crowded()
         if not self._is_due:
             return
-        self.waive()
+        self.hold = None
+        self.retreat = None
         self._worst = 0.0
         self._way = (0.0, 0.0, 0.0)
         self._check_walls()

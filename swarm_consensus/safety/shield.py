@@ -110,7 +110,6 @@ class Shield:
         self._constraints: Constraints | None = None  # of this tick
         self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
         self._other_landed = False  # the only other robot is a drone on the ground
-        self._was_driven = False
         self.is_placed = False
         self.admitted = False
         self.reserves = False
@@ -146,7 +145,7 @@ class Shield:
     @property
     def is_driving(self) -> bool:
         """Whether the filter controls the vehicle, as of the last tick."""
-        return self.is_placed and self.admitted and self._was_driven
+        return self.is_placed and self.admitted and self.base_case.applies
 
     # Named requests
 
@@ -238,7 +237,6 @@ class Shield:
         if self.territories.holds:
             self.admitted = True
             self.cut_off = None
-        self._was_driven = self._drift is None
         if self._drift is None:
             self.base_case.check(self.admitted and self.cut_off is None)
         else:

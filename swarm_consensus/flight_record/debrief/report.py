@@ -21,7 +21,7 @@ from swarm_consensus.evaluation.appointed import FaultJudge
 from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
-from swarm_consensus.evaluation.judge import Expectation, Judge, SiteJudge, Tell
+from swarm_consensus.evaluation.judge import Expectation, Judge, SiteRulesJudge, Tell
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.recorder import MarkerRecord, Recorder
 from swarm_consensus.evaluation.recovery import finish, reporting_full_disk
@@ -44,7 +44,7 @@ from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.public import SYSTEM as OPERATORS
-from swarm_consensus.systems.site_updates import public as updates
+from swarm_consensus.systems.site_updates.public import read_site, site_of, with_site
 from swarm_consensus.systems.tasks.public import SYSTEM as TASKS
 
 LABEL = "the robots' own estimates"
@@ -98,7 +98,7 @@ class EstimateMonitor(Monitor):
         shift = (EndingJudge(robots, tell), *TASKS.status_judges(scenario, robots)) if has_tasks else ()
         return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders, *shift
 
-    def _site_judges(self, world: Scenario) -> list[SiteJudge]:
+    def _site_judges(self, world: Scenario) -> list[SiteRulesJudge]:
         return []
 
     def _measure(self, *batch: Any) -> None:
@@ -311,11 +311,11 @@ class _Debrief:
             return
         self._version = taken.version
         try:
-            world = updates.with_site(self._scenario, updates.read_site(taken.site))
+            world = with_site(self._scenario, read_site(taken.site))
         except BundleFault as fault:
             self._notes.append(f"Version {taken.version} of the site is left out: {fault}.")
             return
-        if updates.site_of(world) != updates.site_of(self._scenario) or (folder / LAST_SITE).exists():
+        if site_of(world) != site_of(self._scenario) or (folder / LAST_SITE).exists():
             self._monitor.follow_site(world, taken.version, world.obstacles)
             (folder / LAST_SITE).write_text(dump(world), encoding="utf-8")
 

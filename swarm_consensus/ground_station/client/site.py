@@ -20,7 +20,16 @@ from swarm_consensus.robot.radio.world_check import TOPIC
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.fingerprint import fingerprint_of, takes_updates
 from swarm_consensus.scenario.placement import PlacedRobot, place
-from swarm_consensus.systems.site_updates import public as updates
+from swarm_consensus.systems.site_updates.public import (
+    LARGEST,
+    PACKETS_S,
+    UpdateProgress,
+    newest_report,
+    progress_of,
+    read_site,
+    upload_packets,
+    with_site,
+)
 
 _LOOK_S = 0.25  # between two looks at the statuses
 _AGAIN_S = 3.0  # after an attempt to fetch a site has failed
@@ -79,7 +88,7 @@ class FleetSite:
         self.world = self._file = scenario
         del self._robots, self._own
         if self._fetched is not None and digest != self._own.site:
-            self.world = updates.with_site(scenario, updates.read_site(self._fetched[1]))
+            self.world = with_site(scenario, read_site(self._fetched[1]))
         else:
             self._fetched = None
         self._on_change(self.world)
@@ -99,7 +108,7 @@ class FleetSite:
     def _in_force(self) -> bytes:
         """Robots report no digest while the log has no version, and then all have the site of their folders."""
         with suppress(ValueError):
-            return bytes.fromhex(updates.newest_report(self._statuses().values()).digest) or self._heard
+            return bytes.fromhex(newest_report(self._statuses().values()).digest) or self._heard
         return b""
 
     @property
@@ -109,7 +118,7 @@ class FleetSite:
 
     def versions(self) -> SiteVersions:
         statuses = self._statuses()
-        report = updates.newest_report(statuses.values())
+        report = newest_report(statuses.values())
         return SiteVersions(
             version=report.version if any(statuses.values()) else None,
             is_current=self.is_current,
@@ -134,7 +143,7 @@ class FleetSite:
 
     def _fetch(self, digest: bytes) -> Steps[bytes]:
         data, size = b"", 1
-        while len(data) < min(size, updates.LARGEST):
+        while len(data) < min(size, LARGEST):
             size, page = yield from self._questions.ask(
                 "site_content", _page_decoder, lambda found, _: bool(found[1]), len(data), digest.hex()
             )
@@ -142,7 +151,7 @@ class FleetSite:
         return data
 
     def _adopt(self, digest: bytes, data: bytes) -> None:
-        world = updates.with_site(self._file, updates.read_site(data))
+        world = with_site(self._file, read_site(data))
         if fingerprint_of(world, self._robots).site != digest:
             raise BundleFault("it is another site")
         self.world = world
@@ -154,17 +163,17 @@ class FleetSite:
         manifest: Manifest,
         data: bytes,
         send: Callable[[StationPacket], None],
-        tell: Callable[[updates.UpdateProgress], None],
-    ) -> Steps[updates.UpdateProgress]:
+        tell: Callable[[UpdateProgress], None],
+    ) -> Steps[UpdateProgress]:
         """Repeat a signed site until it is in force or refused, and `tell` each change of its progress."""
-        packets, told, due = updates.upload_packets(manifest, data), updates.UpdateProgress(), self._clock()
+        packets, told, due = upload_packets(manifest, data), UpdateProgress(), self._clock()
         while told.state not in ("in_force", "refused"):
-            progress = updates.progress_of(manifest, self._statuses())
+            progress = progress_of(manifest, self._statuses())
             if progress.state != "sending" and progress != told:  # a silence undoes nothing
                 tell(told := progress)
             due = max(due, self._clock() - _LOOK_S)
             while due <= self._clock() and told.state in ("sending", "fetch"):
                 send(StationPacket(next(packets)))
-                due += 1.0 / updates.PACKETS_S
+                due += 1.0 / PACKETS_S
             yield
         return told

@@ -16,7 +16,6 @@ from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.operators.public import CommandSpec, GroundStations, Order, SimulatedStation, order
 from swarm_consensus.systems.shared_log.public import LogComponent
-from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.public import (
     KEPT,
     ExecutorAnswer,
@@ -27,6 +26,7 @@ from swarm_consensus.systems.tasks.public import (
     TaskRow,
     TasksComponent,
     TaskSpec,
+    TaskValidator,
     cancellation,
     kind_of,
     read_form,

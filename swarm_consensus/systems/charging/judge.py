@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.drawing import Plot, time_axes
-from swarm_consensus.evaluation.judge import Expectation, Judge, SiteJudge, Tell, at_most
+from swarm_consensus.evaluation.judge import Expectation, Judge, SiteRulesJudge, Tell, at_most
 from swarm_consensus.evaluation.plots import BLUE, Series, per_robot, threshold
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -99,7 +99,7 @@ class _OrphanedLease:
     since: float  # s
 
 
-class DockJudge(SiteJudge):
+class DockJudge(SiteRulesJudge):
     """Tracks docks and patrol points, and reports events through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:

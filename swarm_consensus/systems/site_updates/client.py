@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from swarm_consensus.agreement.host import LogClient
-from swarm_consensus.systems.site_updates.machine import Announce, Command, read_command
+from swarm_consensus.systems.site_updates.machine import AnnounceSite, Command, read_command
 
 _IN_FLIGHT: Final = 4  # commands; excuses for many robots must not fill the queue
 
@@ -16,12 +16,12 @@ _IN_FLIGHT: Final = 4  # commands; excuses for many robots must not fill the que
 class SiteClient(LogClient):
     """`on_refusal` gets an announcement that the log has refused, and the reason."""
 
-    def __init__(self, on_refusal: Callable[[Announce, str], None]) -> None:
+    def __init__(self, on_refusal: Callable[[AnnounceSite, str], None]) -> None:
         self._on_refusal = on_refusal
         self._in_flight: dict[object, bytes] = {}  # by subject
 
     def send(self, command: Command) -> None:
-        subject = command.manifest if isinstance(command, Announce) else msgspec.msgpack.encode(command)
+        subject = command.manifest if isinstance(command, AnnounceSite) else msgspec.msgpack.encode(command)
         if subject not in self._in_flight and len(self._in_flight) < _IN_FLIGHT:
             data = msgspec.msgpack.encode(command)
             if self.submit(data):
@@ -29,7 +29,7 @@ class SiteClient(LogClient):
 
     def answered(self, command: bytes, result: bytes) -> None:
         self._in_flight = {subject: data for subject, data in self._in_flight.items() if data != command}
-        if result and isinstance(found := read_command(command), Announce):
+        if result and isinstance(found := read_command(command), AnnounceSite):
             self._on_refusal(found, result.decode(errors="replace"))
 
     def begin_anew(self) -> None:

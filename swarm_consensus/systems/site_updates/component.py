@@ -15,8 +15,6 @@ from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.lease import bits_from
-from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.site_updates.authority import unauthorised
@@ -25,7 +23,15 @@ from swarm_consensus.systems.site_updates.exchange import STATION, TOPIC, SiteEx
 from swarm_consensus.systems.site_updates.excuses import excusable
 from swarm_consensus.systems.site_updates.follower import SiteFollowing
 from swarm_consensus.systems.site_updates.library import FolderWorld, SiteLibrary
-from swarm_consensus.systems.site_updates.machine import SITE, Adopt, Announce, FolderSite, Ready, SiteMachine, Stage
+from swarm_consensus.systems.site_updates.machine import (
+    SITE,
+    AdoptSite,
+    AnnounceSite,
+    FolderSite,
+    SiteMachine,
+    StageDone,
+    UpdateStage,
+)
 from swarm_consensus.systems.site_updates.status import SiteStatus
 from swarm_consensus.systems.site_updates.store import SiteStore
 from swarm_consensus.systems.site_updates.uploads import Uploads
@@ -35,11 +41,7 @@ from swarm_consensus.utilities.arrays import Array
 
 _OFFERS_S: Final = 5.0  # for which a robot offers its sites after it has heard one with another
 _AGAIN_S: Final = 2.0  # between two attempts to store them
-
-
-def _has_heard_quorum(liveness: Liveness) -> bool:
-    """Since the robot's start. `Liveness.has_quorum` may at first presume that all robots run."""
-    return liveness.is_quorum(bits_from(liveness.lease.last, liveness.boot + 1))
+_READ_S: Final = 15.0  # for which a robot that doubts its site waits for the log
 
 
 class SiteUpdatesComponent(SystemComponent):
@@ -69,6 +71,7 @@ class SiteUpdatesComponent(SystemComponent):
         self._must_read = config.teammates is not None  # others may have excused it while it was off
         self._read_since = 0  # tick
         self._has_rejoined = self._store.sites.is_doubtful
+        self._patience = 0  # tick until which it then stands for the read, so as not to leave the coverage in doubt
         self._joined_during: Manifest | None = None  # an update whose excuse for this robot may be on its way
         self._was_outdated = self._is_active
         self._tick = 0
@@ -83,7 +86,7 @@ class SiteUpdatesComponent(SystemComponent):
         roles = None if self._commands is None else self._commands.roles
         return unauthorised(self._robot.config.trust, roles, manifest)
 
-    def _write_journal(self, index: int, announced: Announce) -> None:
+    def _write_journal(self, index: int, announced: AnnounceSite) -> None:
         if self._commands is not None:
             manifest, who = announced.manifest, self._commands.roles.called(announced.manifest.commander)
             self._commands.record(index, announced.tick, who, "site", f"version {update_id(manifest)}")
@@ -131,7 +134,7 @@ class SiteUpdatesComponent(SystemComponent):
         if (self._is_active or self._must_read) and not following.has_read_log:
             currency = self._log.log_node.confirm(self._read_since)
             self._read_since, following.has_read_log = currency.since, currency.is_current
-            self._joined_during = state.coming if self._must_read and state.stage is Stage.JOINT else None
+            self._joined_during = state.coming if self._must_read and state.stage is UpdateStage.JOINT else None
         if not self._is_active:
             return
         self._fetch()
@@ -181,7 +184,7 @@ class SiteUpdatesComponent(SystemComponent):
             if self._exchange.data(manifest) is None or manifest in self._unusable:
                 continue
             if self.machine.state.current is not None:
-                self._client.send(Announce(manifest, len(self._robot.config.roster), self._tick))
+                self._client.send(AnnounceSite(manifest, len(self._robot.config.roster), self._tick))
             elif not self._has_heard_other_site:
                 self._adopt_folder()
 
@@ -195,7 +198,7 @@ class SiteUpdatesComponent(SystemComponent):
         before = folder if state.current is None else digest_of(state.current)
         succession = Succession(before, folder, swarm_mark(b"" if config.trust is None else config.trust.swarm))
         manifest = signed_version(state.newest + 1, succession, self._library.data(folder) or b"")
-        self._client.send(Adopt(manifest, len(config.roster)))
+        self._client.send(AdoptSite(manifest, len(config.roster)))
 
     def _compare_folders(self) -> None:
         """Tell the log of a folder that it does not know, and propose one that a quorum has."""
@@ -213,9 +216,9 @@ class SiteUpdatesComponent(SystemComponent):
         state, following, own = self.machine.state, self._following, self._robot.config.index
         if state.coming is None or own not in state.missing or self._library.config(digest_of(state.coming)) is None:
             return
-        obeys = state.stage is Stage.FETCH or (following.obeys_both and self._is_slow_enough) or self._lacks_site
+        obeys = state.stage is UpdateStage.FETCH or (following.obeys_both and self._is_slow_enough) or self._lacks_site
         if obeys and following.is_stored:
-            self._client.send(Ready(state.coming.number, state.stage, own))
+            self._client.send(StageDone(state.coming.number, state.stage, own))
 
     @property
     def _is_slow_enough(self) -> bool:
@@ -232,11 +235,18 @@ class SiteUpdatesComponent(SystemComponent):
         if not world.is_site_known and world.other_site < 0:
             world.is_site_known = self._switch.shield.admitted and context.neighbours.liveness.has_lease
         if teammates is not None:
-            self._has_rejoined = self._has_rejoined or _has_heard_quorum(context.neighbours.liveness)
+            if not self._has_rejoined and self._may_have_been_excused(context):
+                self._has_rejoined = True
+                self._patience = self._tick + round(_READ_S * self._robot.config.rate)
             teammates.doubts_site = self._doubts_site()
             self._following.keep_doubt(teammates.doubts_site, self._tick)
         if self._is_active:
             self._excuse(context)
+
+    def _may_have_been_excused(self, context: TickContext) -> bool:
+        """With ``starts: file`` no robot leaves the fleet, but one that was taken out hears of another site."""
+        has_quorum = self._robot.config.anywhere and context.neighbours.liveness.has_quorum
+        return has_quorum or self._switch.world.other_site >= 0
 
     def _doubts_site(self) -> bool:
         """Return whether the fleet may have excused this robot from a version that it does not obey."""
@@ -260,9 +270,11 @@ class SiteUpdatesComponent(SystemComponent):
         if old is not None and new is not None:
             excused = excusable(self._robot, context.neighbours, context.tick, (old, new), self._zones)
             for robot in sorted(excused.intersection(state.missing)):
-                self._client.send(Ready(state.coming.number, state.stage, robot))
+                self._client.send(StageDone(state.coming.number, state.stage, robot))
 
     def reason_to_hold(self) -> str | None:
+        if self._tick < self._patience and not self._following.has_read_log:
+            return "waiting for the log to confirm the site"
         if not (self._is_active and self._lacks_site):
             return None
         lacking = next((each for each in self._logged if self._library.config(digest_of(each)) is None), None)

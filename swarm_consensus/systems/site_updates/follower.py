@@ -10,7 +10,7 @@ from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.site_switch import SiteSwitch
 from swarm_consensus.systems.site_updates.library import SiteLibrary
-from swarm_consensus.systems.site_updates.machine import SiteMachine, Stage
+from swarm_consensus.systems.site_updates.machine import SiteMachine, UpdateStage
 from swarm_consensus.systems.site_updates.store import SiteStore, StoredSites, StoredVersion
 from swarm_consensus.systems.site_updates.versions import digest_of
 
@@ -69,7 +69,7 @@ class SiteFollowing:
         state = self._machine.state
         if state.current is None or not self.follows_log:
             return False
-        if state.coming is not None and state.stage is Stage.JOINT and self._own not in state.missing:
+        if state.coming is not None and state.stage is UpdateStage.JOINT and self._own not in state.missing:
             return not self.obeys_both
         return digest_of(state.current) not in self._obeyed()
 
@@ -83,7 +83,7 @@ class SiteFollowing:
         state, library = self._machine.state, self._library
         if self.follows_log:
             config = library.config(_digest(state.current) or library.folder)
-            if state.coming is not None and state.stage is Stage.JOINT:
+            if state.coming is not None and state.stage is UpdateStage.JOINT:
                 config = library.joint(_digest(state.current), digest_of(state.coming)) or config
             if config is not None:
                 self._ask_for(config, 1 if state.current is None else state.current.number)

@@ -1,7 +1,7 @@
 """The replicated state of the site: the version in force, and the update that is under way.
 
-An update passes two stages, each of which ends when every robot has reported or was excused. In `Stage.FETCH` robots
-store it. In `Stage.JOINT` they obey both versions, as Raft's members obey two configurations during a change. The
+An update passes two stages, each of which ends when every robot has reported or was excused. In ``FETCH`` robots
+store it. In ``JOINT`` they obey both versions, as Raft's members obey two configurations during a change. The
 entry that ends that stage puts it in force. A later update replaces one that is under way.
 
 A log records no version until the first update, or until robots find that their folders differ.
@@ -29,12 +29,12 @@ Digest: TypeAlias = Annotated[bytes, Meta(max_length=8)]
 RosterSize: TypeAlias = Annotated[int, Meta(ge=1, le=ROBOTS)]
 
 
-class Stage(IntEnum):
+class UpdateStage(IntEnum):
     FETCH = 0
     JOINT = 1
 
 
-class Announce(msgspec.Struct, array_like=True, frozen=True, tag=0):
+class AnnounceSite(msgspec.Struct, array_like=True, frozen=True, tag=0):
     """An administrator's update, for a roster of `count` members."""
 
     manifest: Manifest
@@ -42,7 +42,7 @@ class Announce(msgspec.Struct, array_like=True, frozen=True, tag=0):
     tick: Count
 
 
-class Adopt(msgspec.Struct, array_like=True, frozen=True, tag=1):
+class AdoptSite(msgspec.Struct, array_like=True, frozen=True, tag=1):
     """The site in the folders of a quorum. It is the first version if there is none, and else an update."""
 
     manifest: Manifest
@@ -56,21 +56,21 @@ class FolderSite(msgspec.Struct, array_like=True, frozen=True, tag=2):
     digest: Digest
 
 
-class Ready(msgspec.Struct, array_like=True, frozen=True, tag=3):
+class StageDone(msgspec.Struct, array_like=True, frozen=True, tag=3):
     """A robot has completed a stage, or the leader excuses it."""
 
     number: Count
-    stage: Stage
+    stage: UpdateStage
     robot: Member
 
 
-Command: TypeAlias = Announce | Adopt | FolderSite | Ready
+Command: TypeAlias = AnnounceSite | AdoptSite | FolderSite | StageDone
 
 
 class SiteState(msgspec.Struct, array_like=True):
     current: Manifest | None = None
     coming: Manifest | None = None
-    stage: Stage = Stage.FETCH
+    stage: UpdateStage = UpdateStage.FETCH
     members: tuple[int, ...] = ()  # of that update
     missing: tuple[int, ...] = ()  # those that have not completed the stage
     newest: int = 0  # the highest number so far
@@ -91,11 +91,11 @@ class SiteMachine:
     """The result of a command is the reason why it was refused, in UTF-8; empty if it was not.
 
     `unauthorised` returns why a manifest's signer may not update the site, or ''. `on_update` gets the log index and
-    each accepted `Announce`. Both may use only replicated state.
+    each accepted `AnnounceSite`. Both may use only replicated state.
     """
 
     def __init__(
-        self, unauthorised: Callable[[Manifest], str], on_update: Callable[[int, Announce], None] = lambda *_: None
+        self, unauthorised: Callable[[Manifest], str], on_update: Callable[[int, AnnounceSite], None] = lambda *_: None
     ) -> None:
         self.unauthorised = unauthorised
         self._on_update = on_update
@@ -121,13 +121,13 @@ class SiteMachine:
         state, found = self.state, read_command(command)
         if isinstance(found, FolderSite):
             state.folders[found.robot] = found.digest
-        elif isinstance(found, Ready):
+        elif isinstance(found, StageDone):
             self._take_report(found)
         elif found is not None and found.manifest not in (state.current, state.coming):
-            return (self._announce(index, found) if isinstance(found, Announce) else self._adopt(found)).encode()
+            return (self._announce(index, found) if isinstance(found, AnnounceSite) else self._adopt(found)).encode()
         return b""
 
-    def _announce(self, index: int, announced: Announce) -> str:
+    def _announce(self, index: int, announced: AnnounceSite) -> str:
         state = self.state
         why = "the log has recorded no site yet" if state.current is None else self.objection(announced.manifest)
         if not why:
@@ -136,7 +136,7 @@ class SiteMachine:
             self._on_update(index, announced)
         return why
 
-    def _adopt(self, adoption: Adopt) -> str:
+    def _adopt(self, adoption: AdoptSite) -> str:
         state, manifest = self.state, adoption.manifest
         if why := "the site is known" * self.knows(digest_of(manifest)) or self._out_of_turn(manifest):
             return why
@@ -153,10 +153,10 @@ class SiteMachine:
         state = self.state
         state.coming = manifest
         state.newest = manifest.number
-        state.stage = Stage.FETCH
+        state.stage = UpdateStage.FETCH
         state.members = state.missing = tuple(range(count))
 
-    def _take_report(self, report: Ready) -> None:
+    def _take_report(self, report: StageDone) -> None:
         state = self.state
         if state.coming is not None and (report.number, report.stage) == (state.coming.number, state.stage):
             state.missing = tuple([robot for robot in state.missing if robot != report.robot])
@@ -164,8 +164,8 @@ class SiteMachine:
 
     def _advance(self) -> None:
         state = self.state
-        if state.coming is not None and not state.missing and state.stage is Stage.FETCH:
-            state.stage = Stage.JOINT
+        if state.coming is not None and not state.missing and state.stage is UpdateStage.FETCH:
+            state.stage = UpdateStage.JOINT
             state.missing = state.members
         if state.coming is not None and not state.missing:
             self.state = msgspec.structs.replace(state, current=state.coming, coming=None, members=())
@@ -189,12 +189,12 @@ class SiteMachine:
 def described(data: bytes) -> str:
     """Describe a command for ``swarm log``."""
     match read_command(data):
-        case Announce(manifest):
+        case AnnounceSite(manifest):
             return f"version {manifest.number} of the site is announced"
-        case Adopt(manifest):
+        case AdoptSite(manifest):
             return f"the site of the robots' folders becomes version {manifest.number}"
         case FolderSite(robot, digest):
             return f"the folder of robot {robot} has the site {digest.hex()}"
-        case Ready(number, stage, robot):
+        case StageDone(number, stage, robot):
             return f"version {number} of the site no longer waits for robot {robot} in the stage {stage.name.lower()}"
     return ""

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 import shapely
 
-from swarm_consensus.evaluation.judge import Expectation, SiteJudge, Tell, at_most
+from swarm_consensus.evaluation.judge import Expectation, SiteRulesJudge, Tell, at_most
 from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
@@ -24,7 +24,7 @@ from swarm_consensus.systems.zones.status import ZoneStatus
 SPEED, CAPACITY, DOOR = "over_zone_speed", "over_zone_capacity", "door_contacts"
 
 
-class ZonesJudge(SiteJudge):
+class ZonesJudge(SiteRulesJudge):
     """A breach counts once for each robot and visit."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:

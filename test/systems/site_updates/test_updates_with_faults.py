@@ -220,8 +220,19 @@ def test_new_walls_wait_for_a_robot_that_could_restart_unheard_and_drive_by_its_
     until(sim, lambda _: versions(sim) == [2] * 3)
 
 
-def test_a_robot_that_crashes_and_restarts_unheard_trusts_its_walls():
-    sim = started(scanning([[-6, -3], [-6, 0], [-6, 3]], control={"starts": "file"}, agreement={}), 5.0)
+def test_a_robot_that_joins_waits_for_the_log_only_for_a_while():
+    """It could otherwise leave the coverage while its scans allow it no motion."""
+    voters = {"agreement": {"voters": ["r2"]}, "faults": [{"robot": "r2", "crash_s": 0}]}
+    sim = Simulation(scanning([[-6, -3], [-6, 0], [-6, 3]], [[6, -3]], control={"starts": "anywhere"}, **voters))
+    until(sim, 14.0)
+    assert "waiting for the log to confirm the site" in sim.state.status[0].text
+    until(sim, 17.0)
+    assert "waiting for the log" not in sim.state.status[0].text
+
+
+@pytest.mark.parametrize("starts", ["file", "anywhere"])
+def test_a_robot_that_crashes_and_restarts_unheard_trusts_its_walls(starts):
+    sim = started(scanning([[-6, -3], [-6, 0], [-6, 3]], control={"starts": starts}, agreement={}), 5.0)
     sim._engine.radio_cut = frozenset({2})
     sim._engine.switch_off(2)
     sim.step()
