@@ -67,6 +67,9 @@ class BaseCase:
     def waive(self) -> None:
         """Skip this tick's check, because the filter does not control the vehicle."""
         self.applies = False
+        self._release()
+
+    def _release(self) -> None:
         self.hold = None
         self.retreat = None
 
@@ -76,8 +79,7 @@ class BaseCase:
         self._is_due = self._is_due or self._is_crowded()
         if not self._is_due:
             return
-        self.hold = None
-        self.retreat = None
+        self._release()
         self._worst = 0.0
         self._way = (0.0, 0.0, 0.0)
         self._check_walls()
