@@ -16,7 +16,7 @@ import shapely
 from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.robot.destination import Destination
-from swarm_consensus.robot.guidance.corridor_lookout import CorridorLookout
+from swarm_consensus.robot.guidance.station_lookout import StationLookout
 from swarm_consensus.robot.guidance.waiting_place import ROOM, waiting_place
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
@@ -25,6 +25,7 @@ from swarm_consensus.utilities.arrays import Array
 
 _EARLY: Final = 7.0  # m before the first place in the queue, from which a robot heads for its own
 _LOOKOUT: Final = 3.0  # m before that place, from which it watches for robots that it cannot hear, and may enter
+_BACK: Final = 0.5  # m beyond the passing distance, at which a robot waits for a plain place
 _OVERDUE_S: Final = 15.0  # for which a station is free before the robots ahead in the queue lose their turn
 _OCCUPIES: Final = 0.6  # m from a destination, plus the length of its corridor, within which a robot is using it
 _CLEAR: Final = 0.7  # m from the corridor, at which a robot that leaves is under way
@@ -73,7 +74,7 @@ class DestinationQueue:
         self._rivals = rivals
         self._onward = onward
         self._occupants: dict[int, int] = {}  # the robots at the destination, and the tick since which they are
-        self._lookout: CorridorLookout | None = None
+        self._lookouts: dict[bool, StationLookout] = {}  # by whether this robot lets its rivals go first
         self._origin: Array | None = None  # (2,) m, where the trip began
         self._inside: dict[int, int] = {}  # the robots that were in the corridor, and the last tick of that
         self._free = 0.0  # s for which this robot has waited although the corridor was free
@@ -87,7 +88,7 @@ class DestinationQueue:
     def update(self, context: TickContext, is_held_up: bool) -> None:
         """A robot `is_held_up` if it has stopped making progress."""
         corridor = self._destination.corridor
-        ahead = 0 if corridor is None else self._line_up(context, corridor)
+        ahead = self._keep_back(context) if corridor is None else self._line_up(context, corridor)
         self.awaits_turn = ahead > 0 or (is_held_up and self._is_in_use(context))
 
     def _is_in_use(self, context: TickContext) -> bool:
@@ -103,6 +104,22 @@ class DestinationQueue:
         }
         return any(tick - since < self._stay or robot in self._rivals() for robot, since in self._occupants.items())
 
+    def _keep_back(self, context: TickContext) -> int:
+        """Wait at a distance for rivals that cannot be heard, and return their number."""
+        if self._robot.config.teammates is None:
+            return 0
+        here, point, passing = context.reference[:2], self._destination.position[:2], context.neighbours.widest + ROOM
+        distance = math.dist(here, point)
+        users = self._unheard_users(context) if _OCCUPIES < distance < passing + _LOOKOUT else []
+        if not users:
+            self.place = None
+        elif self.place is None:
+            self.place = context.reference.copy()
+            behind = point + (here - point) * (passing + _BACK) / distance
+            self.place[:2] = self._robot.planner.guidance.nearest_free_point(behind)
+        self.awaited = users[0] if users else None
+        return len(users)
+
     def _line_up(self, context: TickContext, corridor: ApproachCorridor) -> int:
         """Choose where to wait for a station, and return the number of rivals that go first."""
         here, places, entrance = context.reference[:2], _places(context), np.array(corridor.point(-corridor.length))
@@ -113,7 +130,7 @@ class DestinationQueue:
         if users and self.place is None and distance > passing + _LOOKOUT:  # one that leaves will have gone by then
             users = [robot for robot in users if not _leaves(context, corridor, robot)]
         if not users and distance < passing + _LOOKOUT:
-            users = self._unheard_users(context, corridor)
+            users = self._unheard_users(context)
         self._free = 0.0 if users else self._free + self._robot.config.period * (self.place is not None)
         present = [robot for robot in places if robot not in context.neighbours.lost] if is_near else []
         nearer = [robot for robot in present if math.dist(places[robot], entrance) < distance]
@@ -156,14 +173,24 @@ class DestinationQueue:
         self._rank = rank
         self.has_queued = True
 
-    def _unheard_users(self, context: TickContext, corridor: ApproachCorridor) -> list[int]:
-        """Return the rivals that may move although they are not heard, if the scans show a body in the corridor."""
+    def _unheard_users(self, context: TickContext) -> list[int]:
+        """Return the rivals that may move although they are not heard, if the scans show a body at the destination."""
         config, rivals = self._robot.config, () if self._robot.config.teammates is None else self._rivals()
         unheard = [robot for robot in rivals if context.neighbours.newest(robot) < context.tick - config.max_age]
         if not unheard:
             return []
-        self._lookout = self._lookout or CorridorLookout(self._robot, corridor)
-        return unheard if self._lookout.sees_a_body(context) else []
+        defers = min(unheard) < config.index
+        if defers not in self._lookouts:
+            self._lookouts[defers] = StationLookout(self._robot, self._watched_area(context, defers))
+        return unheard if self._lookouts[defers].sees_a_body(context) else []
+
+    def _watched_area(self, context: TickContext, defers: bool) -> shapely.Geometry:
+        """Two robots may reach a plain place from opposite sides, so the one that `defers` watches a wider area."""
+        corridor, radius = self._destination.corridor, self._robot.config.vehicle.radius
+        if corridor is None:
+            return shapely.Point(self._destination.position[:2]).buffer(context.neighbours.widest if defers else radius)
+        way_in = shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)])
+        return way_in.buffer(radius, cap_style="flat").union(shapely.get_point(way_in, 0).buffer(0.3))
 
 
 def _leaves(context: TickContext, corridor: ApproachCorridor, robot: int) -> bool:

@@ -83,6 +83,23 @@ def test_a_rover_docks_although_the_radio_ends_in_the_corridor():
         assert sim.step().positions[0, 0] > -1.0
 
 
+@pytest.mark.slow
+def test_two_rectangles_that_reach_a_place_unheard_from_opposite_sides_take_turns():
+    stops = [[{"at_m": [0, 0], "stay_s": 1}, {"at_m": [0, y]}] for y in (-4, 4)]
+    tasks = [{"name": f"job_{index}", "robots": [f"r{index}"], "stops": each} for index, each in enumerate(stops)]
+    keys = {"tasks": tasks, "agreement": {}, "mission": {"behaviour": "tasks"}, "duration_s": 60}
+    lidar = {"beams": 180, "range_m": 5, "rate_hz": 5, "thinnest_m": 0.2}
+    cart = {"kind": "rover", "footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "scanner": lidar}
+    sim = Simulation(scanning([[-7.5, 0], [4, 0]], vehicles={"cart": cart}, **keys))
+    until(sim, lambda: sim.state.positions[1, 0] < 3.9)
+    sim._engine.radio_cut = frozenset({0, 1})
+    is_served = np.zeros(2, dtype=bool)
+    while not is_served.all():
+        places = sim.step().positions[:, :2]
+        is_served |= np.linalg.norm(places, axis=1) < 0.3
+        assert math.dist(*places) > 2.0  # any nearer, and both could only creep
+
+
 def test_a_rover_that_restarts_in_the_corridor_goes_on():
     world = station_world("jackal", 0) | {"control": {"starts": "anywhere"}}
     docked = dock(world, "kinematic", leaves=False)[0].time

@@ -10,22 +10,19 @@ import shapely
 
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.corridor import ApproachCorridor
 
 _RETURNS: Final = 3  # of one scan, that show a body
-_LEAVING_S: Final = 4.0  # after the last such scan, in which that robot gets clear of the entrance
+_LEAVING_S: Final = 4.0  # after the last such scan, in which that robot gets clear of the area
 
 
-class CorridorLookout:
-    """For a robot with a scanner. Its map tells which returns are those of known walls."""
+class StationLookout:
+    """A robot with a scanner watches an `area`. Its map tells which returns are those of known walls."""
 
-    def __init__(self, robot: RobotContext, corridor: ApproachCorridor) -> None:
+    def __init__(self, robot: RobotContext, area: shapely.Geometry) -> None:
         config, site = robot.config, robot.planner.map
         assert site is not None
         self._site = site
-        way_in = shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)])
-        entrance = shapely.get_point(way_in, 0).buffer(0.3)
-        self._area = way_in.buffer(config.vehicle.radius, cap_style="flat").union(entrance)
+        self._area = area
         shapely.prepare(self._area)
         self._leaving = _LEAVING_S * config.rate  # ticks
         self._seen = -math.inf  # tick
