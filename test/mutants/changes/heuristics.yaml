@@ -101,7 +101,7 @@ patience runs during the turn of another robot:
   origin: docs/specification/traffic.md
 rovers do not line up at a station:
   file: robot/guidance/destination_queue.py
-  old: 0 if corridor is None else self._line_up(context, corridor)
+  old: self._keep_back(context) if corridor is None else self._line_up(context, corridor)
   new: '0'
   origin: docs/specification/traffic.md
 an idle rover parks in the way into a station:
