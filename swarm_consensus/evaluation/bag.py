@@ -137,7 +137,9 @@ class RobotTopics:
     """The topics on which a robot has a message in every tick. Each begins with a `stamp`, as `clock` returns it."""
 
     def __init__(self, name: str) -> None:
-        self.ground_truth, self.odom, self.cmd_vel = [f"/{name}/{each}" for each in ("ground_truth", "odom", "cmd_vel")]
+        self.ground_truth = f"/{name}/ground_truth"
+        self.odom = f"/{name}/odom"
+        self.cmd_vel = f"/{name}/cmd_vel"
         self._frames = cdr.pack_texts(WORLD_FRAME, f"{name}/base_link")
         self._body = cdr.pack_texts(f"{name}/base_link")
 
@@ -149,6 +151,16 @@ class RobotTopics:
         """Return a geometry_msgs/TwistStamped from velocity and yaw rate."""
         x, y, z, yaw_rate = values
         return stamp + self._body + cdr.TWIST.numbers.pack(x, y, z, 0.0, 0.0, yaw_rate)
+
+
+def odometry(now: int, name: str, state: Sequence[float]) -> bytes:
+    """Return `RobotTopics.odometry` at a time, ns."""
+    return RobotTopics(name).odometry(clock(now), state)
+
+
+def command(now: int, name: str, values: Sequence[float]) -> bytes:
+    """Return `RobotTopics.command` at a time, ns."""
+    return RobotTopics(name).command(clock(now), values[:4])
 
 
 def transforms(now: int, names: Sequence[str], states: Sequence[Sequence[float]]) -> bytes:

@@ -59,7 +59,7 @@ class TripOutcome(Enum):
 
 
 def _is_stale(limit: Limit, context: TickContext, config: AgentConfig) -> bool:
-    """Return whether a limit comes from a robot that is no longer heard, and so may be anywhere in a growing region."""
+    """Return whether a limit comes from a robot whose state is stale, so that its possible region grows."""
     oldest = context.tick - config.max_age
     return limit.kind == "near" and limit.robot is not None and context.neighbours.newest(limit.robot) < oldest
 

@@ -71,7 +71,7 @@ class SiteUpdatesComponent(SystemComponent):
         self._must_read = config.teammates is not None  # others may have excused it while it was off
         self._read_since = 0  # tick
         self._has_rejoined = self._store.sites.is_doubtful
-        self._patience = 0  # tick until which it then stands for the read, so as not to leave the coverage in doubt
+        self._waits_until = 0  # tick; it stands for the log's answer, so that it stays in coverage
         self._joined_during: Manifest | None = None  # an update whose excuse for this robot may be on its way
         self._was_outdated = self._is_active
         self._tick = 0
@@ -237,7 +237,7 @@ class SiteUpdatesComponent(SystemComponent):
         if teammates is not None:
             if not self._has_rejoined and self._may_have_been_excused(context):
                 self._has_rejoined = True
-                self._patience = self._tick + round(_READ_S * self._robot.config.rate)
+                self._waits_until = self._tick + round(_READ_S * self._robot.config.rate)
             teammates.doubts_site = self._doubts_site()
             self._following.keep_doubt(teammates.doubts_site, self._tick)
         if self._is_active:
@@ -273,7 +273,7 @@ class SiteUpdatesComponent(SystemComponent):
                 self._client.send(StageDone(state.coming.number, state.stage, robot))
 
     def reason_to_hold(self) -> str | None:
-        if self._tick < self._patience and not self._following.has_read_log:
+        if self._tick < self._waits_until and not self._following.has_read_log:
             return "waiting for the log to confirm the site"
         if not (self._is_active and self._lacks_site):
             return None

@@ -26,7 +26,7 @@ class StoredSites(msgspec.Struct, array_like=True, frozen=True):
     current: StoredVersion | None = None
     coming: StoredVersion | None = None
     is_doubtful: bool = False  # the robot has rejoined, and the fleet may have gone on without it
-    obeys_both: bool = False  # it may have reported that
+    obeys_both: bool = False  # the robot may have reported that it obeys both versions
 
 
 _decoder = msgspec.msgpack.Decoder(StoredSites)
