@@ -221,7 +221,8 @@ class RightOfWay(SystemComponent):
         paths, known = self._robot.planner.guidance, self._planner.known
         if self._planner.paths is not paths:
             self._planner = PrioritisedPlanner(self._index, self._apart, paths, known.budget)
-            if self._planner.known.tiles.free.equals_exact(known.tiles.free, 0.0):
+            new = self._planner.known
+            if new.zones is known.zones and new.tiles.free.equals_exact(known.tiles.free, 0.0):
                 self._planner.known = known
 
     def _head_for_target(

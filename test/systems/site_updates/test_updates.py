@@ -112,6 +112,18 @@ def test_the_first_zones_of_a_site_are_obeyed():
     assert_held(sim)
 
 
+def test_a_robot_that_passes_another_keeps_out_of_a_zone_that_an_update_has_added():
+    """Right of way has its own roadmap. With the old zones, it led the robot to a lease that it never asked for."""
+    world = halls([[-4, 0], [0, 0.1]], []) | {"mission": {"behaviour": "external"}}
+    sim = started(world)
+    settle(
+        sim, sim.update_site(world | {"zones": [{"name": "cell", "polygon_m": box(-1, -5, 1, -0.9), "capacity": 1}]})
+    )
+    sim.step(goals={"r0": (4, 0), "r1": (0, 0.1)})
+    while math.dist(sim.state.positions[0, :2], (4, 0)) > 0.3:
+        assert "zone cell" not in sim.step().status[0].active
+
+
 def test_the_gate_limits_any_command_in_a_new_slow_zone():
     world = halls([[1, 0], [-6, 3]], [])
     sim = started(world)
