@@ -170,7 +170,7 @@ class FleetUpdate:
         if progress.state == "refused":
             return f"the fleet refuses the update: {progress.why}. Nothing has changed"
         if progress.state in _STAGES:
-            notes = [f"{name} {_why_missing(statuses.get(name))}" for name in progress.waiting]
+            notes = [f"{name} {_why_missing(statuses.get(name), self._scenario)}" for name in progress.waiting]
             after = "The fleet works on, and completes the update by itself; repeat this command to follow it"
             return f"version {self._number} is not in force after {wait:g} s: {'; '.join(notes)}. {after}"
         if not any(statuses.values()):
@@ -180,7 +180,9 @@ class FleetUpdate:
         return f"the log has not taken the update in {wait:g} s; check that it has a leader, and raise --wait"
 
 
-def _why_missing(status: Status | None) -> str:
+def _why_missing(status: Status | None, scenario: Scenario) -> str:
+    if status is None and scenario.control.separation == "scanner":
+        return "is not heard: start it in radio range, or run 'swarm fleet retire --away' if it will not return"
     if status is None:
         return "is not heard: start it, or take it off the floor and order 'free' or 'swarm fleet away'"
     report = status.report_of(SiteStatus) or SiteStatus()

@@ -235,18 +235,13 @@ class SiteUpdatesComponent(SystemComponent):
         if not world.is_site_known and world.other_site < 0:
             world.is_site_known = self._switch.shield.admitted and context.neighbours.liveness.has_lease
         if teammates is not None:
-            if not self._has_rejoined and self._may_have_been_excused(context):
+            if not self._has_rejoined and self._robot.config.anywhere and context.neighbours.liveness.has_quorum:
                 self._has_rejoined = True
                 self._waits_until = self._tick + round(_READ_S * self._robot.config.rate)
             teammates.doubts_site = self._doubts_site()
             self._following.keep_doubt(teammates.doubts_site, self._tick)
         if self._is_active:
             self._excuse(context)
-
-    def _may_have_been_excused(self, context: TickContext) -> bool:
-        """With ``starts: file`` no robot leaves the fleet, but one that was taken out hears of another site."""
-        has_quorum = self._robot.config.anywhere and context.neighbours.liveness.has_quorum
-        return has_quorum or self._switch.world.other_site >= 0
 
     def _doubts_site(self) -> bool:
         """Return whether the fleet may have excused this robot from a version that it does not obey."""

@@ -8,6 +8,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.site_switch import has_same_floor
+from swarm_consensus.safety.ledger import Ledger
 
 
 def excusable(
@@ -18,9 +19,14 @@ def excusable(
     oldest, last = tick - config.lost_after, neighbours.lease.last
     silent = {each for each in range(len(config.roster)) if max(last[each], neighbours.liveness.boot) < oldest}
     silent.discard(config.index)
-    is_off = {each for each in silent if robot.fleet.is_gone(each) or each in (*config.computers, config.task.base)}
-    is_off.update(taken_out(config, robot.active_orders, neighbours))
+    never_drive = silent.intersection((*config.computers, config.task.base))
     if config.teammates is not None and not has_same_floor(old, new):  # one that restarts unheard drives by its scans
-        return is_off
+        return never_drive | {each for each in silent if _must_join(robot.fleet, neighbours, each)}
+    is_off = never_drive.union(filter(robot.fleet.is_gone, silent), taken_out(config, robot.active_orders, neighbours))
     changed = [zone.name for zone in old.zones if zone not in new.zones and zone.name in zones.places]
     return is_off | silent.difference([grant.robot for name in changed for grant in zones.places[name].grants])
+
+
+def _must_join(fleet: Ledger, neighbours: Neighbours, robot: int) -> bool:
+    """Return whether a robot needs a quorum to move. One that has failed cannot know that it was declared away."""
+    return neighbours.liveness.needs_admission(robot) or (fleet.is_gone(robot) and not fleet.seats[robot].seated)

@@ -42,6 +42,12 @@ new walls do not wait for a robot that drives by its scans:
   new: 'False'
   origin: docs/specification/site-updates.md
   guarantee: site updates
+new walls do not wait for a failed robot that is declared away:
+  file: systems/site_updates/excuses.py
+  old: fleet.is_gone(robot) and not fleet.seats[robot].seated
+  new: fleet.is_gone(robot)
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
 a changed zone does not wait for its holder:
   file: systems/site_updates/excuses.py
   old: if zone not in new.zones and zone.name in zones.places

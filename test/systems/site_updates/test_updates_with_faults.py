@@ -13,6 +13,7 @@ from swarm_consensus import InputError, Simulation
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.network.gossip import FileChunk, pack, unpack
 from swarm_consensus.network.kinds import SITE
+from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.disk import SITE_FILE
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.configuration import agent_configs
@@ -218,6 +219,20 @@ def test_new_walls_wait_for_a_robot_that_could_restart_unheard_and_drive_by_its_
     sim._engine.switch_on(2)
     settle(sim, update)
     until(sim, lambda _: versions(sim) == [2] * 3)
+
+
+@pytest.mark.slow
+def test_new_walls_wait_for_a_failed_robot_that_is_declared_away_until_it_is_retired():
+    """It cannot know that it is away, and would start in a dead spot."""
+    world = scanning([[-6, -3], [-6, 0], [-6, 3]], control={"starts": "anywhere"}, agreement={})
+    sim = started(world | {"faults": [{"robot": "r2", "crash_s": 5}]}, 12.0)
+    notice = sim._engine.notify("away", 2, [0, 1])
+    until(sim, lambda _: notice.outcome is NoticeOutcome.DONE)
+    update = sim.update_site(world | WALL)
+    until(sim, sim.state.time + 6.0)
+    assert (update.state, update.waiting) == ("fetch", ("r2",))
+    sim._engine.notify("retire", 2, [0, 1])
+    settle(sim, update)
 
 
 def test_a_robot_that_joins_waits_for_the_log_only_for_a_while():
