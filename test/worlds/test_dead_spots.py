@@ -271,3 +271,26 @@ def test_robots_swap_places_without_a_radio(site):
     ends = [[-4, 0], [4, 0]]
     limit = 29.0 if site == "a wide aisle" else 90.0  # there they need 23 s, and 34 s without giving each other a berth
     assert time_to_arrive(scanning(ends, ends[::-1], obstacles=SWAPS[site], radio=SILENT)) < limit
+
+
+@pytest.mark.slow
+def test_rectangles_that_drive_side_by_side_unheard_open_their_gap():
+    """The gap sets their speed, so on parallel paths they would creep all the way."""
+    cart = {"kind": "rover", "footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "scanner": {"range_m": 5}}
+    keys = {"vehicles": {"cart": cart}, "mission": {"behaviour": "external"}, "control": {"starts": "anywhere"}}
+    sim = Simulation(scanning([[-8, -1.5], [-8, 1.5]], radio=SILENT, **keys))
+    for robot, y in enumerate((-0.7, 0.7)):
+        sim._engine.switch_off(robot)
+        sim._engine.carry(robot, (-8, y))
+        sim._engine.switch_on(robot)
+    sim.step(goals={"r0": (8, -1), "r1": (8, 1)})
+    until(sim, lambda state: state.positions[:, 0].min() > -6.5)
+    assert np.ptp(sim.state.positions[:, 1]) > 2.0
+
+
+@pytest.mark.slow
+def test_an_idle_robot_crosses_a_dead_spot_to_its_parking_place():
+    bays = [{"name": f"bay_{index}", "at_m": at, "parking": True} for index, at in enumerate([[7, 0], [-8, 2]])]
+    keys = {"places": bays, "agreement": {"computers": ["server"]}, "mission": {"behaviour": "tasks"}, "duration_s": 40}
+    sim = Simulation(scanning([[-5, 0], [-8, 2]], radio={"range_m": 4, "access_points_m": [[-7, 0], [7, 0]]}, **keys))
+    until(sim, lambda state: state.positions[0, 0] > 6.5)

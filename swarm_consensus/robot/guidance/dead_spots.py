@@ -26,6 +26,7 @@ _BACKING = Hold(Reason.GIVING_WAY, "making way for a robot that it cannot hear")
 _BERTH = 0.9  # m between two bodies, at which the robot likes to pass
 _NOTICED = 3.0  # m of gap, from which it turns aside
 _MOST = 0.7  # rad by which it does
+_CROWDED, _SIDEWAYS = 1.2, 1.45  # rad: further turn as the gap falls from `_BERTH` to 0; the limit of the whole turn
 _SWING, _BEHIND = 0.4, 2.0  # rad by which it turns away from a blind corner, until that is at this bearing
 _COMPARED = 4  # access points, of which it takes the one with the shortest path
 _WELL_COVERED = 0.7  # share of the radio range, up to which it approaches an access point to hear a computer
@@ -117,8 +118,9 @@ class DeadSpotPilot:
             return -math.copysign(_SWING, bearing) * (abs(bearing) < _BEHIND)
         distance = max(nearest.gap, 0.0) + 2.0 * self._config.vehicle.radius
         side = 1.0 if distance * bearing > -_HEAD_ON else -1.0  # 1: it passes with the teammate on its left
-        lack = math.asin(min(self._passing / distance, 1.0)) - side * bearing
-        return -side * min(max(lack, 0.0), _MOST)
+        outward = _CROWDED * min(max(1.0 - nearest.gap / _BERTH, 0.0), 1.0)  # on a tangent it would go on creeping
+        lack = math.asin(min(self._passing / distance, 1.0)) + outward - side * bearing
+        return -side * min(max(lack, 0.0), _MOST + outward, _SIDEWAYS)
 
     def _place_of_contact(self, here: Array) -> Array | None:
         """Return the nearest access point, or else the robot's start, where the others return to as well."""

@@ -41,6 +41,11 @@ class Parking:
             self._unreached = []
             self._trip = None
 
+    @property
+    def is_under_way(self) -> bool:
+        """Whether the robot drives to where it will wait."""
+        return self._trip is not None and not (self._trip.is_there or self._trip.obstacle)
+
     def intent(self, takes_pose: bool) -> Intent:
         """A robot that is blocked on its way stays where it is."""
         trip = self._trip

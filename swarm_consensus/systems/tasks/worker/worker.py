@@ -289,6 +289,8 @@ class TaskWorker:
         execution = self._running
         if execution is None:
             intent = self._resting.parking.intent(takes_pose=self.activity == "idle")
+            if self._resting.parking.is_under_way:  # it would otherwise turn back at each dead spot on its way
+                return intent
         elif execution is self.steering:
             intent = execution.intent()
         else:

@@ -100,6 +100,18 @@ def test_two_rectangles_that_reach_a_place_unheard_from_opposite_sides_take_turn
         assert math.dist(*places) > 2.0  # any nearer, and both could only creep
 
 
+@pytest.mark.slow
+def test_a_rover_waits_only_for_a_while_for_a_body_that_is_merely_near_its_stop():
+    """Robot r0 has the same stop and has failed. The body is that of r2, which has no work."""
+    tasks = [{"name": f"job_{index}", "robots": [f"r{index}"], "stops": [{"at_m": [0, 0]}]} for index in range(2)]
+    keys = {"tasks": tasks, "agreement": {}, "mission": {"behaviour": "tasks"}, "duration_s": 60}
+    sim = Simulation(scanning([[-9, 0], [9, 0], [-1, 1]], **keys))
+    until(sim, lambda: sim.state.positions[0, 0] > -8.9 and sim.state.positions[1, 0] < 8.9)
+    sim._engine.radio_cut = frozenset({0, 1})
+    sim._engine.switch_off(0)
+    until(sim, lambda: np.linalg.norm(sim.state.positions[1, :2]) < 0.3)
+
+
 def test_a_rover_that_restarts_in_the_corridor_goes_on():
     world = station_world("jackal", 0) | {"control": {"starts": "anywhere"}}
     docked = dock(world, "kinematic", leaves=False)[0].time
