@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from contextlib import closing
 
 import pytest
 from recorded_swarm import RecordedSwarm
-from site_updates import PACKING, SHELF, delivery, depot
-from two_halls import OPERATED, box
+from site_updates import PACKING, SHELF, delivery, depot, settle, started
+from two_halls import OPERATED, box, until
 
+from swarm_consensus.cli import main
 from swarm_consensus.flight_record.debrief.report import write_debrief
 from swarm_consensus.flight_record.debrief.sorties import find_sorties
 from swarm_consensus.flight_record.reader import read_sessions
@@ -57,3 +59,17 @@ def test_the_console_shows_a_new_zone_and_takes_orders_for_it():
             station.picture.map["revision"] > revision,
         ) == (["wet"], True)
         assert station.give(["close", "wet"], []) == ""
+
+
+@pytest.mark.slow
+def test_the_journal_names_who_updated_the_site_and_still_verifies(tmp_path, capsys):
+    by_ada = {"operator": "ada", "heard_by": ["r0"]}
+    world = depot(commands=[by_ada | {"at_s": 2, "order": "halt"}, by_ada | {"at_s": 8, "order": "resume"}], **OPERATED)
+    sim = started(world, 4.0)
+    settle(sim, sim.update_site(world | WIDER))
+    until(sim, 12.0)
+    sim.save(tmp_path / "run")
+    assert main(["journal", str(tmp_path / "run")]) == 0
+    assert re.search(r"ada .*halt.*\n.*ada .*site.*version 2-.*\n.*ada .*resume", capsys.readouterr().out)
+    assert main(["journal", "verify", *map(str, tmp_path.glob("run/facts/*.sqlite"))]) == 0
+    assert capsys.readouterr().out.count("all signatures valid") == 3
