@@ -6,6 +6,7 @@ This changes only the preferred velocity and the requests for leases. The shield
 from __future__ import annotations
 
 import math
+from functools import partial
 from typing import Final
 
 import numpy as np
@@ -17,6 +18,7 @@ from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
+from swarm_consensus.systems.zones.coverage import beyond_coverage
 from swarm_consensus.systems.zones.crossing import Crossing, next_crossing, place_to_wait
 from swarm_consensus.systems.zones.door_line import DoorLine
 from swarm_consensus.systems.zones.retreat import ZoneRetreat
@@ -115,6 +117,11 @@ class ZoneApproach:
         """Whether the robot rests outside the zone in which it was parked, while others use that."""
         return self._retreat is not None and self._retreat.stands_aside
 
+    @property
+    def goal(self) -> Array | None:
+        """Where the robot waits, or else the entrance of the next crossing, (2,) m; None without one."""
+        return next(iter(self.crossing.points), None) if self._place is None else self._place
+
     def _apart(self, context: TickContext) -> float:
         return max(context.neighbours.widest, 2.0 * self._traffic.layout.clearance) + _MARGIN
 
@@ -132,6 +139,8 @@ class ZoneApproach:
         line.observe({robot: (known.x[robot], known.y[robot]) for robot in rivals})
         ahead = leases.ahead(door) & rivals
         place = line.place(ahead, self._apart(context), gated, self._robot.planner.guidance)
+        if place is not None and beyond_coverage(self._robot.config, place[None])[0] > _THERE:
+            return None
         if place is not None and leases.is_next(door) and line.defers(ahead):
             self._paused = now + _PAUSE_S
         return place
@@ -172,7 +181,8 @@ class ZoneApproach:
         docks = [disc.middle for disc in self._robot.components.closed()]
         others = np.vstack((neighbours.positions(list(neighbours.placed))[:, :2], ways, *docks))
         entrance, guide = points[is_gated.argmax()], self._robot.planner.guidance
-        self._place = place_to_wait(layout, gated, here, entrance, others, apart, guide, self._is_next)
+        uncovered = partial(beyond_coverage, self._robot.config)
+        self._place = place_to_wait(layout, gated, here, entrance, others, apart, guide, self._is_next, uncovered)
         self._chosen = now
 
     def _ways_of_holders(self, context: TickContext, apart: float) -> Array:

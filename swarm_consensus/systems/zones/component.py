@@ -122,7 +122,7 @@ class ZonesComponent(SystemComponent, SiteFollower):
             ahead = approach.crossing.later.union(approach.crossing.distances)
             if approach.is_paused:
                 coverage.give_up(context)
-            coverage.update(context, ahead, rule.touched & approach.limited, approach.needed)
+            coverage.update(context, ahead, rule.touched & approach.limited, approach.needed, approach.goal)
             pushed = self._pushes(context) | coverage.sought
             reach = _ASKS_DOOR_S * self._robot.config.roster[self._robot.config.index].speed
             near = {zone for zone, distance in approach.crossing.distances.items() if distance < reach + _AT_DOOR}

@@ -15,11 +15,21 @@ import numpy as np
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.zones.access import ZoneAccess
-from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.arrays import Array, length
 
 _EARLIER_S: Final = 1.0  # before the last frame was received, at which a robot was well within the coverage
 _DEEPER: Final = 1.0  # m towards an access point, of the second place at which it seeks contact
 _ATTEMPT_S: Final = 6.0  # for which it tries each of the two
+_INSIDE: Final = 0.5  # m within the radio range, at which a robot that stands does not lose contact
+_THERE: Final = 1.5  # m from a place, within which it should have the contact that it expects there
+
+
+def beyond_coverage(config: AgentConfig, places: Array) -> Array:
+    """Return how far some places, (k, 2) m, are from where a robot can wait in radio contact, by the range alone; m."""
+    if config.teammates is None or not config.teammates.access_points:
+        return np.zeros(len(places))
+    distances = length(places[:, None] - np.array(config.teammates.access_points)).min(axis=1)
+    return np.asarray(np.maximum(distances - config.radio_range + _INSIDE, 0.0))
 
 
 class ZoneCoverage:
@@ -36,6 +46,7 @@ class ZoneCoverage:
     """
 
     def __init__(self, config: AgentConfig, access: ZoneAccess) -> None:
+        self._config = config
         self._access = access
         self._is_used = config.teammates is not None  # other robots stop where the coverage ends
         self._access_points = () if config.teammates is None else config.teammates.access_points
@@ -47,15 +58,25 @@ class ZoneCoverage:
         self.sought: set[int] = set()
         self.place: Array | None = None
 
-    def update(self, context: TickContext, ahead: frozenset[int], touched: set[int], needed: set[int]) -> None:
-        """Some zones lie `ahead` on the path, the body may have `touched` some, and the `needed` ones come next."""
+    def update(
+        self,
+        context: TickContext,
+        ahead: frozenset[int],
+        touched: set[int],
+        needed: set[int],
+        goal: Array | None = None,
+    ) -> None:
+        """Some zones lie `ahead` on the path, the body may have `touched` some, and the `needed` ones come next.
+
+        `goal` is their entrance, or where the robot will wait for them, (2,) m.
+        """
         if not self._is_used:
             return
         access, leases = self._access, self._access.leases
         self._keep(context, touched)
         for door in access.permitted:
             access.doors.assume_open(door, leases.renewed(door))
-        if context.is_unheard and not needed <= access.permitted:
+        if context.is_unheard and not needed <= access.permitted and not self._expects_contact(context, goal):
             self.sought |= needed
         self.sought &= ahead.difference(touched, access.shut)
         if self._track and not self.sought <= access.permitted:
@@ -68,6 +89,12 @@ class ZoneCoverage:
         """Stop seeking zones, so that the robot can go to the end of their queues. That needs contact."""
         if not context.is_unheard:
             self.sought.clear()
+
+    def _expects_contact(self, context: TickContext, goal: Array | None) -> bool:
+        """Return whether the way ahead leads into the coverage. At its edge the robot would be in the others' way."""
+        if goal is None or not self._access_points or math.dist(context.reference[:2], goal) < _THERE:
+            return False
+        return bool(beyond_coverage(self._config, goal[None])[0] < _INSIDE)
 
     def _place_of_contact(self, context: TickContext) -> Array:
         """Return where it last had contact. That may be the very edge, so in turns it tries nearer an access point."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -22,7 +22,7 @@ _GAP: Final = 0.25  # m between a zone and a wall, beyond both clearances, that 
 _TRIED: Final = 60  # candidates for a waiting place
 _GRID: Final = np.indices((21, 21)).reshape(2, -1).T / 10.0 - 1.0
 # The weights of a waiting place's faults, per metre.
-_FAR_FROM_ROBOT, _FAR_FROM_ENTRANCE, _NEAR_ZONE, _NEAR_OTHER, _ON_WAY_OUT = 0.2, 0.4, 5.0, 3.0, 1.5
+_FAR_FROM_ROBOT, _FAR_FROM_ENTRANCE, _NEAR_ZONE, _NEAR_OTHER, _ON_WAY_OUT, _UNCOVERED = 0.2, 0.4, 5.0, 3.0, 1.5, 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,12 +91,13 @@ def place_to_wait(
     apart: float,
     guide: PathGuide,
     is_next: bool,
+    uncovered: Callable[[Array], Array] | None = None,
 ) -> Array:
     """Return a place in sight of `here` that leaves the exits of the `gated` zones free, (2,) m.
 
     It is near the `entrance`, (2,) m, and beside the way out. `others` are the positions of robots, (k, 2) m, and
     `apart` is the distance at which one can pass, m. A corridor may have no such place; right of way then clears it.
-    The nearest places are left to the robot that `is_next`.
+    The nearest places are left to the robot that `is_next`. `uncovered` returns how far places are from radio contact.
     """
     places = here + 4.0 * apart * _GRID
     places = np.vstack((here, places[shapely.contains_xy(guide.free, *places.T)]))
@@ -111,6 +112,7 @@ def place_to_wait(
         + _NEAR_ZONE * (kept - shapely.distance(zones, shapely.points(places))).clip(0.0)
         + _NEAR_OTHER * (1.3 * apart - length(places[:, None] - others)).clip(0.0).sum(axis=1)
         + _ON_WAY_OUT * (1.2 * apart - aside).clip(0.0)
+        + _UNCOVERED * (0.0 if uncovered is None else uncovered(places))
     )
     best = faults.argsort(kind="stable")[:_TRIED]
     return next((places[index] for index in best if not index or guide.sees(here, places[index])), here)
