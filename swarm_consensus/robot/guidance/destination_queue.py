@@ -17,7 +17,7 @@ from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.station_lookout import StationLookout
-from swarm_consensus.robot.guidance.waiting_place import ROOM, waiting_place
+from swarm_consensus.robot.guidance.waiting_place import ROOM, centre_line, waiting_place
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
@@ -177,7 +177,7 @@ class DestinationQueue:
         self.place = context.reference.copy()
         has_time = ahead in self._rivals()
         self.place[:2] = waiting_place(
-            corridor, self.place[:2], way_out, rank, has_time, apart, planner.guidance, planner.zones
+            corridor, self.place[:2], way_out, rank, has_time, apart, planner.guidance, planner.zones, config.corridors
         )
         self._rank = rank
         self.has_queued = True
@@ -199,7 +199,7 @@ class DestinationQueue:
             return shapely.Point(self._destination.position[:2]).buffer(
                 context.neighbours.widest if is_wide else radius
             )
-        way_in = shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)])
+        way_in = centre_line(corridor)
         return way_in.buffer(radius, cap_style="flat").union(shapely.get_point(way_in, 0).buffer(0.3))
 
 

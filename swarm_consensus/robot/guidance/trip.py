@@ -147,11 +147,11 @@ class Trip:
 
     @property
     def _is_in_line(self) -> bool:
-        """Whether a differential drive is at its place in the queue of a station."""
+        """Whether a differential drive is at its place in the queue of a station, and need not return into contact."""
         place, context = self._queue.place, self._context
         if place is None or context is None or self.is_there or not self._robot.config.vehicle.on_axle:
             return False
-        return math.dist(context.here.numbers[:2], place[:2]) < THERE
+        return not context.is_unheard and math.dist(context.here.numbers[:2], place[:2]) < THERE
 
     @property
     def _runs_in(self) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Collection
 from typing import Final
 
 import numpy as np
@@ -15,6 +16,7 @@ from swarm_consensus.utilities.arrays import Array, length
 
 ROOM: Final = 0.8  # m beyond their separation, at which a robot that stands does not slow down one that passes
 _TURNING: Final = 0.3  # m of free space about a waiting place, which a doorway or a narrow passage lacks
+_OFF_CORRIDOR: Final = 1.3  # m from the centre line of another, beyond which a robot does not count as its user
 _RINGS: Final[Array] = np.arange(0.0, 6.0, 0.4)  # m beyond the least distance, of the candidates
 _BEARINGS: Final[Array] = np.linspace(0.0, math.tau, 32, endpoint=False)
 _TO_ENTRANCE: Final = 1.5  # weight of that distance, since the station is idle meanwhile
@@ -33,16 +35,21 @@ def waiting_place(
     apart: float,
     guide: PathGuide,
     zones: ZoneTraffic | None,
+    others: Collection[ApproachCorridor] = (),
 ) -> Array:
     """Return the place for a robot at `here`, (2,) m, that has `rank` others ahead of it in the queue.
 
     `way_out` is where the robot in the station is expected to drive, and `apart` their separation, m.
     It `has_time` unless that one is leaving already. A robot that finds no place waits where it is.
+    It keeps clear of the `others`, the site's corridors, since two robots could wait in each other's for ever.
     """
     entrance, passing = np.array(corridor.point(-corridor.length)), apart + ROOM
     radii = passing + MOUTH + rank * (apart + 0.5 * ROOM) + _RINGS
     places = entrance + (radii[:, None, None] * np.column_stack((np.cos(_BEARINGS), np.sin(_BEARINGS)))).reshape(-1, 2)
     places = places[_has_room(corridor, places, passing, guide, zones)]
+    for other in others:
+        if math.dist((other.x, other.y), entrance) < radii[-1] + other.length + _OFF_CORRIDOR:
+            places = places[~shapely.dwithin(centre_line(other), shapely.points(places), _OFF_CORRIDOR)]
     lack = np.maximum(passing - shapely.distance(way_out, shapely.points(places)), 0.0)
     way_in = length(places - entrance) if zones is None else zones.layout.costs(places, entrance, frozenset(), math.inf)
     costs = (_EARLY if has_time else 1.0) * length(places - here) + _TO_ENTRANCE * way_in + _IN_THE_WAY * lack
@@ -57,12 +64,17 @@ def waiting_place(
     return best
 
 
+def centre_line(corridor: ApproachCorridor) -> shapely.Geometry:
+    """Return the segment from a corridor's entrance to its end."""
+    return shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)])
+
+
 def _has_room(
     corridor: ApproachCorridor, places: Array, passing: float, guide: PathGuide, zones: ZoneTraffic | None
 ) -> Array:
     """Return which places, (k, 2) m, are neither beside the corridor, nor in a doorway or a zone with a capacity."""
     points = shapely.points(places)
-    way_in = shapely.linestrings([corridor.point(-corridor.length), corridor.point(0.0)])
+    way_in = centre_line(corridor)
     is_good = shapely.contains_xy(guide.free, places) & ~shapely.dwithin(way_in, points, passing)
     near = shapely.clip_by_rect(guide.free.boundary, *(places.min(axis=0) - 1.0), *(places.max(axis=0) + 1.0))
     shapely.prepare(near)

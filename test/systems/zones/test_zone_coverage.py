@@ -1,6 +1,8 @@
 """A robot never depends on a lease, or an answer of a door, that it cannot obtain where it is."""
 
 import json
+import math
+from functools import partial
 from itertools import groupby
 from types import SimpleNamespace
 from typing import Any
@@ -11,12 +13,15 @@ from support.zoned_world import zone
 from two_halls import box, halls, judged, report, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.motion.planning.path_planner import planner_for
+from swarm_consensus.motion.planning.zone_costs import ZoneLayout
 from swarm_consensus.safety.config import Zone
 from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.zones.approach import ZoneApproach
 from swarm_consensus.systems.zones.component import ZonesComponent
-from swarm_consensus.systems.zones.coverage import ZoneCoverage
+from swarm_consensus.systems.zones.coverage import ZoneCoverage, beyond_coverage
+from swarm_consensus.systems.zones.crossing import place_to_wait
 from swarm_consensus.systems.zones.doors import DoorClient, DoorResult
 from swarm_consensus.systems.zones.status import ZoneStatus
 
@@ -95,6 +100,26 @@ def test_a_robot_that_finds_no_contact_at_the_edge_of_the_coverage_tries_nearer_
         coverage.update(context, frozenset([0]), set(), {0})
         places.append(None if coverage.place is None else tuple(coverage.place))
     assert [place for place, _ in groupby(places)] == [None, (0, 0), (-1, 0), (0, 0)]
+
+
+@pytest.mark.parametrize(("x", "entrance", "seeks"), [(5.0, 2.0, False), (3.2, 2.0, True), (5.0, 8.0, True)])
+def test_a_robot_goes_on_to_a_door_with_coverage_until_it_finds_none_there(
+    x: float, entrance: float, seeks: bool
+) -> None:
+    config = SimpleNamespace(teammates=SimpleNamespace(access_points=((0.0, 0.0),)), radio_range=3, rate=10, max_age=5)
+    coverage = ZoneCoverage(config, SimpleNamespace(permitted=frozenset(), shut={}, leases=None))
+    context = SimpleNamespace(tick=0, reference=np.array((x, 0.0, 0.0)), is_unheard=True)
+    coverage.update(context, frozenset([0]), set(), {0}, np.array((entrance, 0.0)))
+    assert bool(coverage.sought) is seeks
+
+
+def test_a_robot_waits_for_a_zone_within_the_coverage() -> None:
+    config = SimpleNamespace(teammates=SimpleNamespace(access_points=((-2.0, -3.0),)), radio_range=3.0)
+    layout = ZoneLayout((Zone("door", tuple(map(tuple, box(-0.1, -0.8, 0.1, 0.8))), capacity=1),), 1.0, 0.4)
+    guide, here, entrance = planner_for([], np.array(box(-8, -6, 8, 6), float), 0.4), np.array((-2.0, 2.0)), [-0.5, 0.0]
+    arguments = layout, frozenset([0]), here, np.array(entrance), np.zeros((0, 2)), 1.5, guide, True
+    assert math.dist(place_to_wait(*arguments), (-2, -3)) > 3.0
+    assert math.dist(place_to_wait(*arguments, partial(beyond_coverage, config)), (-2, -3)) < 2.8
 
 
 @pytest.mark.parametrize("is_unheard", [False, True])

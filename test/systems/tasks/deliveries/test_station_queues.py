@@ -3,11 +3,13 @@
 import numpy as np
 import pytest
 import shapely
+from scanning_fleet import scanning
 from two_halls import box, until
 
 from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
+from swarm_consensus.robot.guidance.destination_queue import is_in_corridor
 from swarm_consensus.robot.guidance.waiting_place import waiting_place
 from swarm_consensus.safety.config import Zone
 from swarm_consensus.safety.corridor import ApproachCorridor
@@ -39,6 +41,27 @@ def test_the_second_robot_waits_farther_away_by_more_than_the_separation():
 def test_a_robot_does_not_wait_in_a_doorway_or_in_a_zone_with_a_capacity():
     assert abs(waits_at(walls=WALLS)[0] - 2.0) > 0.8  # half the wall, the clearance, and 0.3 m to turn
     assert not 0.3 < waits_at(zones=AISLE)[0] < 3.7
+
+
+def test_a_robot_that_is_in_another_station_does_not_wait_there():
+    here, guide = np.array((5.0, 3.4)), planner_for([], FENCE, 0.4)
+    own = ApproachCorridor(5.5, 3.4, 0.0, 1.0)
+    place = waiting_place(CORRIDOR, here, shapely.LineString([(5, 0), (-6, 0)]), 0, False, 2.0, guide, None, [own])
+    assert not is_in_corridor(own, place, 0.7)
+
+
+@pytest.mark.slow
+def test_a_robot_that_queues_in_a_dead_spot_returns_into_contact_in_time():
+    """Robot r0 has failed in the station."""
+    place = {"name": "shelf", "at_m": [8, 0], "heading_rad": 0, "approach_m": 0.8}
+    tasks = [{"name": name, "robots": [name], "stops": [{"place": "shelf", "stay_s": 60}]} for name in ("r0", "r1")]
+    keys = {"places": [place], "tasks": tasks, "agreement": {"computers": ["server"]}, "duration_s": 70}
+    radio, control = {"range_m": 6, "access_points_m": [[-3, 0]]}, {"unheard_s": 45}
+    sim = Simulation(scanning([[2, 0], [-5, 0]], (), control, radio=radio, mission={"behaviour": "tasks"}, **keys))
+    until(sim, lambda state: state.positions[0, 0] > 7.9)
+    sim._engine.switch_off(0)
+    until(sim, lambda state: state.positions[1, 0] > 3.5 and state.status[1].text == "waiting for r0")
+    until(sim, lambda state: state.positions[1, 0] < 3.0)
 
 
 @pytest.mark.release
