@@ -135,6 +135,8 @@ class Trip:
         """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself."""
         positioning = self._positioning
         awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
+        if self._is_shut:  # only the log can open it
+            return Intent(goal=self.goal, awaits_log=True)
         return Intent(
             goal=self.goal,
             steer=self.override if takes_pose and (self.is_there or self._runs_in or self._is_in_line) else None,
@@ -144,6 +146,12 @@ class Trip:
             has_turn=self._queue.has_turn,
             awaits_controller=self.destination if awaits_controller else None,
         )
+
+    @property
+    def _is_shut(self) -> bool:
+        """Whether the robot obeys two versions of the site, and one of them lacks the destination's corridor."""
+        config, corridor = self._robot.config, self.destination.corridor
+        return bool(config.joint) and corridor is not None and corridor not in config.corridors
 
     @property
     def _is_in_line(self) -> bool:
@@ -215,9 +223,7 @@ class Trip:
 
     def _plan(self, context: TickContext) -> None:
         robot, target = self._robot, np.array(self._goal.position)
-        corridor = self.destination.corridor
-        is_shut = corridor is not None and corridor not in robot.config.corridors and bool(robot.config.joint)
-        self._is_closed = is_shut or bool(robot.planner.closed_at(float(target[0]), float(target[1])))
+        self._is_closed = self._is_shut or bool(robot.planner.closed_at(float(target[0]), float(target[1])))
         if robot.active_orders.has_goal and robot.config.vehicle.dims == 3:
             target[2] = robot.planner.above_walls(target, robot.geofence.level)
         nearest = robot.planner.guidance.nearest_free_point(target)

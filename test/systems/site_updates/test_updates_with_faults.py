@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 import shapely
 from msgspec.structs import replace
@@ -233,6 +234,26 @@ def test_new_walls_wait_for_a_failed_robot_that_is_declared_away_until_it_is_ret
     assert (update.state, update.waiting) == ("fetch", ("r2",))
     sim._engine.notify("retire", 2, [0, 1])
     settle(sim, update)
+
+
+@pytest.mark.slow
+def test_a_robot_that_loses_contact_between_two_versions_of_its_station_returns_for_the_new_one():
+    """It may enter neither approach, and only the log can tell it that the update is in force."""
+
+    def world(y):
+        station = {"name": "packing", "at_m": [5, y], "heading_rad": 0, "approach_m": 0.8}
+        keys = {"places": [station], "mission": {"behaviour": "tasks"}, "agreement": {"computers": ["server"]}}
+        return scanning([[-3, 0], [-6, 3]], radio={"range_m": 6, "access_points_m": [[-3, 0]]}, **keys)
+
+    sim = started(world(0))
+    sim.submit({"name": "order", "robots": ["r0"], "stops": [{"place": "packing"}]})
+    until(sim, lambda state: state.positions[0, 0] > 0.5)
+    sim.update_site(world(1))
+    until(sim, lambda _: bool(sim._loop.agents[0].config.joint))
+    sim._engine.radio_cut = frozenset({0})
+    until(sim, lambda state: state.positions[0, 0] > 3.0 or "returning" in state.status[0].errand)
+    sim._engine.radio_cut = frozenset()
+    until(sim, lambda state: np.linalg.norm(state.positions[0, :2] - (5, 1)) < 0.1)
 
 
 def test_a_robot_that_joins_waits_for_the_log_only_for_a_while():
