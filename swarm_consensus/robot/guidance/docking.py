@@ -53,6 +53,10 @@ class Docking:
     def is_done(self) -> bool:
         return self._stopping is not None and self._stopping.is_done
 
+    def note_correction(self) -> None:
+        if self._stopping is not None:
+            self._stopping.note_correction()
+
     def step(self, pose: VehiclePose, setpoint: Array, is_inside: bool, is_tied: bool) -> Override:
         """Advance by one tick, and return how to move. `is_inside`: the shield has admitted it to the corridor.
 

@@ -20,6 +20,7 @@ from swarm_consensus.utilities.arrays import Array
 
 _SPEED: Final = 0.3  # m/s, at most
 _CLOSE: Final = 0.03  # m, from the setpoint to its target
+_RETRIES: Final = 5  # so that a rover with very noisy odometry arrives too
 _CLOSING_S: Final = 1.0  # without progress, after which the setpoint is as close as it can get
 _AIM: Final = 1 / 3  # share of a tolerance at which a correction ends
 _ALIGNED: Final = 0.3  # rad of heading error, at which a rover only turns
@@ -77,12 +78,20 @@ class Positioning:
         self._stage = _Stage.STOPPING if is_close else _Stage.CLOSING
         self._closing = ProgressWatch(0.5 * _CLOSE)
         self.rest = RestDetector(config, _SPEED)
+        self._retries = _RETRIES
         self._angle = 0.0  # rad, by which it has yet to turn
         self.remaining = math.inf  # the sum of that and the distance, m
 
     @property
     def is_done(self) -> bool:
         return self._stage is _Stage.DONE
+
+    def note_correction(self) -> None:
+        """Let a rover come to rest anew, because its last command was not the stop that it was given."""
+        if self._stage in (_Stage.STOPPING, _Stage.DONE) and self._config.vehicle.dims == 2 and self._retries:
+            self._retries -= 1
+            self._stage = _Stage.STOPPING
+            self.rest.restart()
 
     def step(self, pose: VehiclePose, setpoint: Array, target: Array) -> Override:
         """Advance by one tick, and return how to move. `setpoint` and `target` are (d,) m."""

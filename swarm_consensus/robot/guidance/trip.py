@@ -64,6 +64,11 @@ def _is_stale(limit: Limit, context: TickContext, config: AgentConfig) -> bool:
     return limit.kind == "near" and limit.robot is not None and context.neighbours.newest(limit.robot) < oldest
 
 
+def _is_corrected(context: TickContext) -> bool:
+    """Return whether tracking has replaced the last command, as after an outlier of the odometry."""
+    return any(limit.kind == "tracking" for limit in context.active)
+
+
 class Trip:
     """Call `update` in each tick, and state `intent`.
 
@@ -192,6 +197,8 @@ class Trip:
         """Advance by one tick. Unless the robot `is_trying`, the tick does not count towards the patience."""
         if self._positioning is not None and self._may_have_moved(context):
             self._positioning = None
+        if self._positioning is not None and self.outcome is not TripOutcome.ARRIVED and _is_corrected(context):
+            self._positioning.note_correction()
         self._context = context
         if not self.is_there:
             self._queue.update(context, is_held_up=self.watch.idle > _HELD_UP_S)

@@ -18,6 +18,7 @@ from swarm_consensus.cli import main
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.corridor import HALF_WIDTH, SPEED
+from swarm_consensus.safety.limits import Limit
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.model.status import TaskStatus
@@ -41,6 +42,22 @@ def test_a_rover_docks_at_the_pose_and_leaves(vehicle):
     arrival, _, held = dock(station_world(vehicle, 0), "kinematic")
     assert_docked(arrival)
     assert held
+
+
+@pytest.mark.slow
+def test_no_action_begins_while_tracking_has_just_corrected_the_stop():
+    """The correction for an outlier of the odometry turns a rover, which may just have been found to be at rest."""
+
+    def ticks_until_action(corrected_at):
+        tasks = [{"name": "order", "stops": [{"at_m": [1, 0], "action": "load"}]}]
+        sim = Simulation(scanning([[0, 0], [-4, 0]], tasks=tasks, agreement={}, mission={"behaviour": "tasks"}))
+        while not sim.step().status[0].text.startswith("runs"):
+            if sim._engine.tick == corrected_at:
+                sim._loop.agents[0].decision.active = (Limit("tracking"),)
+        return sim._engine.tick
+
+    undisturbed = ticks_until_action(-1)
+    assert ticks_until_action(undisturbed - 1) >= undisturbed + 3
 
 
 @pytest.mark.parametrize("field_of_view", [math.tau, 4.7])
