@@ -246,6 +246,7 @@ links constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_at
 missing joiners are ignored: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
 multirotors do not pass at another level: test/systems/right_of_way/test_levels.py::test_flyers_pass_over_each_other_where_there_is_height[0]
 new entries outpace repairs: test/systems/shared_log/test_large_log.py::test_followers_catch_up_although_new_commands_could_take_the_whole_budget
+new walls do not wait for a failed robot that is declared away: test/systems/site_updates/test_updates_with_faults.py::test_new_walls_wait_for_a_failed_robot_that_is_declared_away_until_it_is_retired
 new walls do not wait for a robot that drives by its scans: test/systems/site_updates/test_updates_with_faults.py::test_new_walls_wait_for_a_robot_that_could_restart_unheard_and_drive_by_its_scans[crash_s-change1-1]
 no pictures from the edge of a closed space: test/systems/tasks/surveys/test_photographing.py::test_space_around_a_lost_drone_is_photographed_from_its_edge
 no robot goes ahead of another: test/systems/right_of_way/test_priorities.py::test_robot_overtakes_others_but_none_that_escapes[False]

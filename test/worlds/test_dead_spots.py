@@ -273,7 +273,7 @@ def test_robots_swap_places_without_a_radio(site):
     assert time_to_arrive(scanning(ends, ends[::-1], obstacles=SWAPS[site], radio=SILENT)) < limit
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_rectangles_that_drive_side_by_side_unheard_open_their_gap():
     """The gap sets their speed, so on parallel paths they would creep all the way."""
     cart = {"kind": "rover", "footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "scanner": {"range_m": 5}}

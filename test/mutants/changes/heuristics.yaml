@@ -37,7 +37,7 @@ stacked drones keep their altitude:
   origin: docs/specification/design.md
 unheard rovers give each other no berth:
   file: robot/guidance/dead_spots.py
-  old: return -side * min(max(lack, 0.0), _MOST)
+  old: return -side * min(max(lack, 0.0), _MOST + outward, _SIDEWAYS)
   new: return 0.0
   origin: docs/specification/design.md
 unheard rovers do not back out:

@@ -61,7 +61,7 @@ def test_the_console_shows_a_new_zone_and_takes_orders_for_it():
         assert station.give(["close", "wet"], []) == ""
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_journal_names_who_updated_the_site_and_still_verifies(tmp_path, capsys):
     by_ada = {"operator": "ada", "heard_by": ["r0"]}
     world = depot(commands=[by_ada | {"at_s": 2, "order": "halt"}, by_ada | {"at_s": 8, "order": "resume"}], **OPERATED)

@@ -112,6 +112,7 @@ def test_the_first_zones_of_a_site_are_obeyed():
     assert_held(sim)
 
 
+@pytest.mark.slow
 def test_a_robot_that_passes_another_keeps_out_of_a_zone_that_an_update_has_added():
     """Right of way has its own roadmap. With the old zones, it led the robot to a lease that it never asked for."""
     world = halls([[-4, 0], [0, 0.1]], []) | {"mission": {"behaviour": "external"}}

@@ -50,7 +50,7 @@ def test_a_robot_that_is_in_another_station_does_not_wait_there():
     assert not is_in_corridor(own, place, 0.7)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_robot_that_queues_in_a_dead_spot_returns_into_contact_in_time():
     """Robot r0 has failed in the station."""
     place = {"name": "shelf", "at_m": [8, 0], "heading_rad": 0, "approach_m": 0.8}

@@ -117,7 +117,7 @@ def test_two_rectangles_that_reach_a_place_unheard_from_opposite_sides_take_turn
         assert math.dist(*places) > 2.0  # any nearer, and both could only creep
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_rover_waits_only_for_a_while_for_a_body_that_is_merely_near_its_stop():
     """Robot r0 has the same stop and has failed. The body is that of r2, which has no work."""
     tasks = [{"name": f"job_{index}", "robots": [f"r{index}"], "stops": [{"at_m": [0, 0]}]} for index in range(2)]
