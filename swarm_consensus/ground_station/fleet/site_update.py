@@ -182,7 +182,9 @@ class FleetUpdate:
 
 def _why_missing(status: Status | None, scenario: Scenario) -> str:
     if status is None and scenario.control.separation == "scanner":
-        return "is not heard: start it in radio range, or run 'swarm fleet retire --away' if it will not return"
+        can_retire = scenario.control.starts == "anywhere"
+        repair = "run 'swarm fleet retire --away'" if can_retire else "make new folders without it"
+        return f"is not heard: start it in radio range; if it will not return, {repair}"
     if status is None:
         return "is not heard: start it, or take it off the floor and order 'free' or 'swarm fleet away'"
     report = status.report_of(SiteStatus) or SiteStatus()
