@@ -102,6 +102,7 @@ COMPILED = (
     "robot/guidance/airspace.py",
     "robot/guidance/deadlock.py",
     "robot/guidance/running_behaviour.py",
+    "robot/guidance/trip.py",
     "robot/guidance/yield_requests.py",
     "robot/parts.py",
     "robot/planning/geofence.py",
@@ -148,6 +149,9 @@ COMPILED = (
     "systems/right_of_way/priorities.py",
     "systems/right_of_way/trajectory.py",
     "systems/right_of_way/ranking.py",
+    "systems/tasks/worker/parking.py",
+    "systems/tasks/worker/resting.py",
+    "systems/tasks/worker/worker.py",
 )
 BUILD = {"0": "none", "full": "full"}.get(os.environ.get("SWARM_COMPILED", ""), "default")
 # Optimisation of the inner loops, and of the other modules. Those mostly call CPython and gain little from it.

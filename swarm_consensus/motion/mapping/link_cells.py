@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import math
 from collections.abc import Callable
+from functools import lru_cache
 from typing import Annotated, Final, TypeAlias
 
 import msgspec
@@ -21,6 +22,7 @@ _WIDTH: Final = 12  # cells on either side; fits into four bits
 _SLICE: Final = 4  # cells
 _BEYOND: Final = 2  # slices beyond either end
 _Index = Annotated[int, msgspec.Meta(ge=-(10**8), le=10**8)]
+_Layout: TypeAlias = tuple[tuple[int, int, int, int], NDArray[np.intp], NDArray[np.intp], int]
 Layer: TypeAlias = Callable[[Key], Cells | None]  # tiles that are 1 where a cell is free
 
 
@@ -59,9 +61,14 @@ def mark(tiles: dict[Key, Cells], i: int, j: int, free: NDArray[np.bool_]) -> No
         tiles[key] = block | tiles.get(key, block)
 
 
-def _layout(start: Key, end: Key) -> tuple[tuple[int, int, int, int], NDArray[np.intp], NDArray[np.intp], int]:
+def _layout(start: Key, end: Key) -> _Layout:
     """Return the box of cells about a link, each cell's half slice and distance from the axis, and the slices."""
-    (i, j), x, y = start, end[0] - start[0], end[1] - start[1]
+    (west, south, columns, rows), slots, sides, count = _layout_from_origin(end[0] - start[0], end[1] - start[1])
+    return (start[0] + west, start[1] + south, columns, rows), slots, sides, count
+
+
+@lru_cache(maxsize=16)  # a link changes slowly
+def _layout_from_origin(x: int, y: int) -> _Layout:
     length = max(math.isqrt(x * x + y * y), 1)
     count = length // _SLICE + 1 + 2 * _BEYOND
     east = np.arange(min(x, 0) - _WIDTH, max(x, 0) + _WIDTH + 1)[:, None]
@@ -69,4 +76,4 @@ def _layout(start: Key, end: Key) -> tuple[tuple[int, int, int, int], NDArray[np
     slices, left = (east * x + north * y) // (length * _SLICE) + _BEYOND, north * x - east * y
     inside = (slices >= 0) & (slices < count)
     slots, sides = np.where(inside, 2 * slices + (left < 0), 0), np.where(inside, np.abs(left) // length, 16)
-    return (i + int(east[0, 0]), j + int(north[0]), len(east), len(north)), slots, sides, count
+    return (int(east[0, 0]), int(north[0]), len(east), len(north)), slots, sides, count

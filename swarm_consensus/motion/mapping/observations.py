@@ -246,17 +246,19 @@ class ScanCoverage:
         middle = (np.arctan2(north, east).ravel() + (-self._first) % math.tau + math.tau) / self._step
         middle -= self._turn * np.floor(middle / self._turn)
         near = np.flatnonzero(distance + radius <= ranges.take(middle.astype(np.intp), mode="clip"))
+        if not len(near):
+            return near
         distance, middle = distance[near], middle[near]
         half = np.where(distance > radius, np.arcsin(radius / np.maximum(distance, radius)), math.pi) / self._step
         low = middle - half + self._turn * (middle < half)
         first = low.astype(np.intp)
         width = np.minimum((low + 2.0 * half + (count - self._turn)).astype(np.intp) - first + 1, count)
         # A sparse table: row k holds the minimum of the 2^k sectors from each one on.
-        table = np.tile(np.concatenate((ranges, ranges, ranges[:1])), (count.bit_length(), 1))
+        level = np.frexp(width.astype(np.float32))[1] - 1
+        table = np.tile(np.concatenate((ranges, ranges, ranges[:1])), (int(level.max()) + 1, 1))
         for k in range(1, len(table)):
             shift = 1 << (k - 1)
             np.minimum(table[k - 1, :-shift], table[k - 1, shift:], out=table[k, :-shift])
-        level = np.frexp(width.astype(np.float32))[1] - 1
         first += level * table.shape[1]
         least = np.minimum(table.take(first), table.take(first + width - (1 << level)))
         return np.asarray(near[distance + radius <= least])

@@ -224,7 +224,7 @@ class Trip:
         """Return whether something else has driven the robot, so that it must come to rest at the pose anew."""
         if self._context is None or self._context.tick < context.tick - self._robot.config.rate:
             return True
-        turns = context.odometry is not None and abs(context.odometry.angular_velocity[2]) > _TURNING
+        turns = context.odometry is not None and abs(float(context.odometry.angular_velocity[2])) > _TURNING
         stirs = self.must_stand and self.outcome is TripOutcome.ARRIVED  # a stop lets it track its setpoint, with noise
         return self._robot.intents.driver is not self._source and (stirs or turns or any(context.moves))
 

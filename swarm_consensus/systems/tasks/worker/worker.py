@@ -193,9 +193,9 @@ class TaskWorker:
         trip = None if self.execution is None else self.execution.trip
         is_handed_over = trip is not None and trip.is_handed_over
         if self._deck.state.action is not None or is_handed_over or self.absence.holds_robot(tick):
-            self._free_at = tick
+            self._free_at = float(tick)
         elif not self._robot.intents.is_overruled(Source.TASK):
-            self._free_at = tick - 1
+            self._free_at = tick - 1.0
         return tick - self._free_at
 
     def _is_shut_out(self, context: TickContext) -> bool:
@@ -291,8 +291,7 @@ class TaskWorker:
             intent = self._resting.parking.intent(takes_pose=self.activity == "idle")
             if self._resting.parking.is_under_way:  # it would otherwise turn back at each dead spot on its way
                 return intent
-        elif execution is self.steering:
-            intent = execution.intent()
         else:
-            intent = Intent(goal=execution.intent().goal)
+            intent = execution.intent()
+            intent = intent if execution is self.steering else Intent(goal=intent.goal)
         return replace(intent, awaits_log=True) if self.absence.awaits_log else intent
