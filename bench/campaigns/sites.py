@@ -12,6 +12,8 @@ without a fault and then goes on, or an order that fails, counts as a *jam*. ``-
 With ``--updates``, the same sites meet other faults. One to three updates move stations, and change zones, docks and
 keep-out areas. In a stage of each, the leader, another robot or all lose their power or their radio. A run then also
 fails if a zone is broken, or if the robots and the gateway do not end on the last version.
+
+With ``--nav2``, a stand-in for Nav2 drives and docks the robots of either kind of run. It aborts goals and restarts.
 """
 
 from __future__ import annotations
@@ -23,6 +25,7 @@ from functools import partial
 from _seeds import at_least, recorded, recorded_options
 from _support import store
 from campaign.findings import CUT_OFF, JAM, failures
+from campaign.nav2 import nav2_case
 from campaign.runs import run
 from campaign.sites.floors import site_case
 from campaign.sites.tallies import tallied
@@ -37,8 +40,11 @@ def main() -> int:
     parser = recorded_options(__doc__, 300)
     parser.add_argument("--trace", type=at_least(0), metavar="SEED", help="print what the robots of this seed do")
     parser.add_argument("--updates", action="store_true", help="update each site, with faults in mid-update")
+    parser.add_argument("--nav2", action="store_true", help="let a stand-in for Nav2 drive the robots")
     chosen = parser.parse_args()
     case_of, variant = (update_case, " updates") if chosen.updates else (site_case, "")
+    if chosen.nav2:
+        case_of, variant = partial(nav2_case, case_of), f"{variant} nav2"
     if chosen.trace is not None:
         findings = run(case_of(chosen.trace, print))
         print(*findings, sep="\n")
@@ -52,7 +58,7 @@ def main() -> int:
             print(line, flush=True)
     row = {"Runs": runs} | {heading: counts[name] for heading, name in COUNTED.items()}
     print(row | ({"Updates": counts["updates"]} if chosen.updates else {}))
-    if not chosen.updates:
+    if not variant:
         store(row)
     return int(counts["failed"] > 0 or runs < len(seeds))
 

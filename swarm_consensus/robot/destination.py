@@ -19,7 +19,7 @@ class Destination:
     corridor: ApproachCorridor | None = None  # along which a rover approaches and leaves
     name: str = ""  # of a place in the world file
     is_parking: bool = False  # an idle robot may wait there
-    is_controlled: bool = False  # the user's docking controller drives along the corridor
+    is_controlled: bool = False  # a robot that has a docking controller lets that drive along the corridor
 
     @property
     def has_pose(self) -> bool:

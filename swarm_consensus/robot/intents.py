@@ -15,6 +15,7 @@ import msgspec
 
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.robot.controller import ControllerState
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.override import Override
 from swarm_consensus.utilities.arrays import Array
@@ -139,6 +140,10 @@ class Intents:
         The intent of that source. It stays while the robot is stopped.
     yielded_at
         The last tick in which right of way and zones were free to change the velocity.
+    detour
+        If they have changed it, this returns the path that they lead along, (k, 2) m, or only its end.
+    controller
+        The external controller, which may carry out the winner's motion.
     """
 
     def __init__(self) -> None:
@@ -146,6 +151,8 @@ class Intents:
         self.driver: Source | None = None
         self.winner = Intent()
         self.yielded_at = -1
+        self.detour: Callable[[], Array] | None = None
+        self.controller = ControllerState()
 
     def add(self, source: MotionSource) -> None:
         self.sources.append(source)

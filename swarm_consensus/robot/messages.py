@@ -280,6 +280,24 @@ class Goal:
     heading: float | None = None  # rad, counter-clockwise from east; None: any
 
 
+@dataclass(frozen=True, slots=True)
+class ControllerResult:
+    """How a goal of an external controller has ended."""
+
+    goal: int  # its number
+    error: str = ""  # what follows "blocked by" in the status; '' for a success
+    fault: Literal["", "station", "robot"] = ""  # of a failure to dock; '' if another attempt may succeed
+
+
+@dataclass(frozen=True, slots=True)
+class ControllerReport:
+    """What an external controller has sent since the last tick; see `robot.controller`."""
+
+    command: VelocityCommand | None = None
+    result: ControllerResult | None = None
+    unavailable: str = ""  # why it takes no goals, with the repair
+
+
 @dataclass(slots=True)
 class ExternalInput:
     """What the user's program has sent since the last tick."""
@@ -288,6 +306,7 @@ class ExternalInput:
     path: Array | None = None  # (k, 2) m, world frame, that the commands follow; k = 0 withdraws the last one
     goal: Goal | None = None  # replaces the last one
     cancel: bool = False  # ends the trip to the last goal
+    controller: ControllerReport | None = None  # a rover that has got one lets that controller drive from then on
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long
@@ -300,7 +319,7 @@ class TickInput:
     away: str = ""  # why the vehicle does not follow commands: "takes off", "failsafe landing", ...
     fault: str = ""  # why the received odometry is unusable
     vehicle: VehicleState | None = None  # None: there is no driver, or it reports `away` alone
-    external: ExternalInput | None = None  # ignored unless the world file enables external inputs
+    external: ExternalInput | None = None  # all but `controller` is ignored unless the world file enables it
     scans: tuple[Scan, ...] = ()  # received since the last tick, in order of arrival
 
 

@@ -54,6 +54,7 @@ class Parts:
         planner = self.planner = PathPlanner(config, clearance)
         systems = self.systems = Components()
         intents = self.intents = Intents()
+        self.controller = intents.controller
         self.neighbours = Neighbours(config, 0, planner.map, fleet if config.anywhere else None)
         stored, save = load_territories(config, disk), partial(save_territories, config, disk)
         territories = Territories(config, self.neighbours, stored, save)

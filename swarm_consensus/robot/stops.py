@@ -103,6 +103,10 @@ def _acting(robot: Parts) -> Hold | None:
     return None if robot.guidance.is_urgent or sortie.has_goal or sortie.is_forced or sortie.sinks else acting
 
 
+def _no_controller(robot: Parts) -> Hold | None:
+    return robot.controller.unavailable
+
+
 def _parting(robot: Parts) -> Hold | None:
     return None if robot.sortie.is_forced or robot.sortie.sinks else robot.excursions.hold
 
@@ -147,6 +151,7 @@ TABLE: Final[tuple[tuple[Callable[[Parts], Hold | None], bool], ...]] = (
     (_no_clearance, True),
     (_no_scan, False),
     (_acting, False),
+    (_no_controller, False),
     (_parting, False),
     (_alone, False),
     (_system, False),

@@ -19,6 +19,7 @@ class Reason(str, Enum):
     FINISHED = "finished"  # a drone returns and lands because its mission has no work left
     NO_ODOMETRY = "no_odometry"
     NO_SCAN = "no_scan"  # a scanner's last scan is stale or unusable
+    NO_CONTROLLER = "no_controller"  # its external controller, such as Nav2, takes no goals
     GNSS = "gnss"  # the autopilot reports a glitch or has lost its fix
     MISPLACED = "misplaced"
     NO_CLEARANCE = "no_clearance"  # the take-off column is too close to a robot, an obstacle or the fence

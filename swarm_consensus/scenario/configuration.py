@@ -174,8 +174,7 @@ def slots_of(places: Sequence[Point]) -> Array:
 
 
 def _destinations(scenario: Scenario, robot: PlacedRobot) -> dict[str, Destination]:
-    takes_commands = is_listed(robot.name, scenario.external.takeover)
-    return {e.name: destination_of(e, robot.model, place_for(robot, e.at_m), takes_commands) for e in scenario.places}
+    return {e.name: destination_of(e, robot.model, place_for(robot, e.at_m)) for e in scenario.places}
 
 
 def _points(places: Sequence[Sequence[float]]) -> Array:

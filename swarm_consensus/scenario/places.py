@@ -24,7 +24,7 @@ def corridor_of(place: NamedPlace, model: VehicleModel) -> ApproachCorridor | No
     return ApproachCorridor(place.at_m[0], place.at_m[1], direction, place.approach_m, place.backwards)
 
 
-def destination_of(place: NamedPlace, model: VehicleModel, position: Array, takes_commands: bool) -> Destination:
+def destination_of(place: NamedPlace, model: VehicleModel, position: Array) -> Destination:
     """Return a place for a vehicle, whose `position` there is (3,) m."""
     corridor = corridor_of(place, model)
     return Destination(
@@ -36,7 +36,7 @@ def destination_of(place: NamedPlace, model: VehicleModel, position: Array, take
         corridor=corridor,
         name=place.name,
         is_parking=place.parking,
-        is_controlled=place.controller and takes_commands and corridor is not None,
+        is_controlled=place.controller and corridor is not None,
     )
 
 

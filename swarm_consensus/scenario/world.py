@@ -55,7 +55,7 @@ class NamedPlace(Strict, frozen=True):
     within_m: Annotated[float, Meta(ge=0.01, le=0.3)] | None = None  # tolerance of the position; default: about 0.3
     within_rad: Annotated[float, Meta(ge=0.01, le=3.2)] = 0.05  # tolerance of the heading
     approach_m: Annotated[float, Meta(ge=0.3, le=5.0)] | None = None  # a rover drives this far straight in and out
-    controller: bool = False  # true: your docking controller drives the approach of a robot in `external.takeover`
+    controller: bool = False  # true: Nav2, or your program on a robot in `external.takeover`, drives the approach
     parking: bool = False  # true: an idle robot may wait here
     backwards: bool = False  # true: a rover reverses in, so its approach begins `approach_m` in front of it
 

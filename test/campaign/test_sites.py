@@ -12,6 +12,7 @@ import numpy as np
 import pytest
 from campaign.cases import Case
 from campaign.findings import CUT_OFF, JAM, failures
+from campaign.nav2 import nav2_case
 from campaign.runs import run
 from campaign.sites.floors import site_case
 from campaign.sites.judge import JAM_S, PATIENCE_S, REPORTED_S, SILENT_S, Sight, SiteJudge
@@ -132,3 +133,11 @@ def test_a_site_has_no_trap_livelock_or_empty_battery(seed: int) -> None:
 @pytest.mark.parametrize("seed", range(7))
 def test_a_site_works_on_through_updates_and_their_faults(seed: int) -> None:
     assert not failures(run(update_case(seed)))
+
+
+@pytest.mark.slow
+@pytest.mark.release
+@pytest.mark.parametrize("seed", range(7))
+@pytest.mark.parametrize("case_of", [site_case, update_case])
+def test_a_site_works_with_an_unreliable_nav2(case_of: Callable[[int], Case], seed: int) -> None:
+    assert not failures(run(nav2_case(case_of, seed)))

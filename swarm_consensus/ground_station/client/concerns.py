@@ -80,6 +80,7 @@ STOP_CLASSES: Mapping[Reason, StopClass] = {
     Reason.SYSTEM: StopClass.HELD,
     Reason.NO_ODOMETRY: StopClass.UNFIT,
     Reason.NO_SCAN: StopClass.UNFIT,
+    Reason.NO_CONTROLLER: StopClass.UNFIT,
     Reason.MISPLACED: StopClass.UNFIT,
     Reason.NO_CLEARANCE: StopClass.UNFIT,
     Reason.PREFLIGHT: StopClass.UNFIT,

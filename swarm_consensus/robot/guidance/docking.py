@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.controller import ControllerState
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.robot.messages import STOP, VelocityCommand
@@ -33,8 +34,12 @@ _TIME_CONSTANTS: Final = 3.0  # look-ahead distances in a corridor, after which 
 class Docking:
     """From near the entrance to rest at the pose. A rover that misses its tolerance tries again."""
 
-    def __init__(self, config: AgentConfig, destination: Destination, corridor: ApproachCorridor) -> None:
+    def __init__(
+        self, config: AgentConfig, destination: Destination, corridor: ApproachCorridor, controller: ControllerState
+    ) -> None:
         self._config = config
+        self._controller = controller
+        self._is_controlled = destination.is_controlled and (controller.is_used or config.takeover > 0)
         self._destination = destination
         self._corridor = corridor
         self._within = min(destination.within, HALF_WIDTH)
@@ -63,6 +68,8 @@ class Docking:
         A rover that `is_tied` by a link or an old state keeps pulling: another attempt would end at the same place.
         """
         corridor, stopping = self._corridor, self._stopping
+        # An external controller may back out for another attempt.
+        handover = -MOUTH if self.awaits_controller and self._controller.is_used else _HANDOVER
         self.awaits_controller = False
         ahead, left = corridor.coordinates(pose.position[0], pose.position[1])
         self.remaining = math.hypot(ahead, left)
@@ -74,12 +81,12 @@ class Docking:
             self._watch.restart()
         if self._backs_out:
             return leaving(self._config, corridor, pose)
-        if self._destination.is_controlled and stopping is None and ahead > _HANDOVER - corridor.length:
+        if self._is_controlled and stopping is None and ahead > handover - corridor.length:
             return replace(self._await_controller(pose, ahead), corridor=corridor)
         if stopping is None:
             return replace(self._drive_in(pose, ahead), corridor=corridor)
         was_done, override = stopping.is_done, stopping.step(pose, setpoint, np.array((corridor.x, corridor.y)))
-        if stopping.is_done and not was_done and not self._destination.is_controlled:
+        if stopping.is_done and not was_done and not self._is_controlled:
             self._check(*corridor.coordinates(*stopping.rest.position[:2].tolist()))
         return replace(override, corridor=corridor)
 
@@ -118,8 +125,13 @@ class Docking:
         return VelocityCommand(np.array((forward, 0.0, 0.0)), self._steering.command(0.0, angle, 0.0).yaw_rate)
 
     def _await_controller(self, pose: VehiclePose, ahead: float) -> Override:
-        """Stand. The user's commands take precedence, so the controller is silent whenever this runs."""
-        if ahead > -min(HALF_WIDTH + self._config.vehicle.localisation[0], 0.5 * self._corridor.length):
+        """Stand until the docking controller has finished.
+
+        An external controller says so, and its commands replace this one. Those of a user's program take precedence,
+        so that program is silent whenever this runs.
+        """
+        controller, is_near = self._controller, ahead > -docked_within(self._config, self._destination)
+        if controller.docked is self._destination if controller.is_used else is_near:
             self._stopping = Positioning(self._config, math.inf, None, math.inf, is_close=True)
         self.awaits_controller = self._stopping is None
         name = self._destination.name
@@ -144,6 +156,12 @@ class Docking:
         is_continuous = abs(ahead - predicted) < _LINED_UP
         self._ahead = predicted + min(period / _SMOOTHING_S, 1.0) * (ahead - predicted) if is_continuous else ahead
         return self._ahead
+
+
+def docked_within(config: AgentConfig, place: Destination) -> float:
+    """Return the distance from a place's pose within which a docking controller may leave a rover, m."""
+    assert place.corridor is not None
+    return min(HALF_WIDTH + config.vehicle.localisation[0], 0.5 * place.corridor.length)
 
 
 def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) -> Override:

@@ -51,6 +51,7 @@ from swarm_consensus.utilities.arrays import Vector, norm, spatial
 from swarm_consensus.utilities.plugins import PluginError
 
 if TYPE_CHECKING:
+    from swarm_consensus.robot.guidance.delegation import Delegation
     from swarm_consensus.robot.guidance.passage_pilot import PassagePilot
 
 _FASTEST_LAW: Final = 1e6  # m/s, in a `LawStep`; the records of a diverging law must not overflow
@@ -113,6 +114,7 @@ class MotionGuidance:
             from swarm_consensus.robot.guidance import passage_pilot  # noqa: PLC0415 - round robots start without it
 
             self._pilot = passage_pilot.PassagePilot(config, shield.filter.body)
+        self._delegation: Delegation | None = None  # None without an external controller
         self._preferred: PreferredVelocity | None = None  # of this tick; None if the robot stops
         self._original: Vector | None = None  # m/s, before deadlock resolution; None if that did not apply
         self.decision = TickDecision()
@@ -129,6 +131,14 @@ class MotionGuidance:
     def observe(self, now: TickContext, started: bool) -> None:
         """Update the geofence and, once the start pose has passed its check, the path planner and the systems."""
         self._geofence.look(self._shield.setpoint, self._shield.tail)
+        if self._delegation is None and now.external is not None and now.external.controller is not None:
+            from swarm_consensus.robot.guidance import delegation  # noqa: PLC0415 - few robots have one
+
+            self._delegation = delegation.Delegation(
+                self._config, self._shield, self._intents, self._planner, self.mission
+            )
+        if self._delegation is not None:
+            self._delegation.observe(now)
         if started:
             self._planner.update(now)
             self._systems.observe(now)
@@ -161,7 +171,7 @@ class MotionGuidance:
         if stop is not None or pose is None:
             return self._regain(now) if stop is not None and stop.regains and not self._shield.stays else None
         try:
-            preferred = self._preferred = self._mind_corridor(now, pose, self.arbiter.preferred(now))
+            preferred = self._preferred = self._propose(now, pose)
         except PluginError as fault:
             self.decision = TickDecision(Hold(Reason.FAULT, str(fault)))
             return None
@@ -192,15 +202,23 @@ class MotionGuidance:
         """Return what the pilot has slowed a rover's command down for, or else the gate its last one."""
         return (None if self._pilot is None else self._pilot.blocker) or self._tracking.blocker
 
-    def _mind_corridor(self, now: TickContext, pose: VehiclePose, preferred: PreferredVelocity) -> PreferredVelocity:
-        """Pass on a request for an approach corridor. A rover that wants to go anywhere else first leaves its own."""
+    def _propose(self, now: TickContext, pose: VehiclePose) -> PreferredVelocity:
+        """Return the preferred velocity, and leave the command that goes with it in the arbiter's `override`.
+
+        A rover in an approach corridor that wants to go anywhere else first leaves that corridor.
+        """
+        preferred, leaves = self.arbiter.preferred(now), False
         override = self.arbiter.override
         if override is not None and override.command is not None:
             self._shield.filter.corridor.requested = override.corridor
         elif now.corridor is not None:
             override = self.arbiter.override = leaving(self._config, now.corridor, pose)
-            return override.preferred
-        return preferred
+            preferred, leaves = override.preferred, True
+        delegated = None if self._delegation is None else self._delegation.steer(now, pose, preferred, override, leaves)
+        if delegated is None:
+            return preferred
+        self.arbiter.override = delegated
+        return delegated.preferred
 
     def _constraints(self, tick: int) -> Constraints:
         """Add those of the systems to the shield's, unless they could keep the robot below a descending drone."""

@@ -52,6 +52,7 @@ class MissionSource:
         self._speed = config.roster[config.index].speed
         # m/s^2, twice the deceleration of an approach
         self.braking: float = 2.0 * APPROACH * config.vehicle.braking if self._dims == 3 else math.inf
+        self.top_speed: float = self._speed  # m/s, for which sources plan; an external controller may be slower
         self._intent = Intent(steer=self._steer)
         self.reconfigure()
 
@@ -144,7 +145,8 @@ class MissionSource:
         """Return the speed limit, m/s, lowered to this robot's estimate of an agreed speed."""
         name = self._task.agreed_speed
         agreed = None if name is None else self._systems.value(name)
-        return self._speed if agreed is None else min(max(float(agreed[0]), 0.0), self._speed)
+        speed = min(self._speed, self.top_speed)
+        return speed if agreed is None else min(max(float(agreed[0]), 0.0), speed)
 
     def _present_goal(self, setpoint: Array) -> Array | None:
         """Return the goal, (d,) m: the task's, or else the one that the swarm agrees on. The base has none."""

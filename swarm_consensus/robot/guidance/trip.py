@@ -27,7 +27,7 @@ from swarm_consensus.robot.guidance.docking import Docking
 from swarm_consensus.robot.guidance.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.robot.guidance.run_in import RANGE, run_in
 from swarm_consensus.robot.intents import Intent, Source
-from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.robot.messages import ControllerResult, VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
@@ -96,6 +96,8 @@ class Trip:
         What has held the robot up since its last progress, as "blocked by rover_2"; '' if that is unknown.
     must_stand
         Set it if the robot counts as arrived only while this trip holds it still, as before an action.
+    docking_error
+        Why an external controller has failed to dock. The trip is blocked until its client takes this away.
     """
 
     def __init__(
@@ -125,6 +127,7 @@ class Trip:
         self.remaining = math.inf
         self.blocker = ""
         self.must_stand = False
+        self.docking_error: ControllerResult | None = None
         self._is_closed = False  # the destination is in an area that will open again
         self._passed = 0.0  # s for which the setpoint has been there
         self._positioning: Positioning | Docking | None = None
@@ -179,14 +182,18 @@ class Trip:
     @property
     def obstacle(self) -> str:
         """Why the trip is blocked or unreachable; '' if it is neither."""
+        if self.docking_error is not None:
+            return f"blocked by {self.docking_error.error}"
         if self.outcome is TripOutcome.UNREACHABLE:
             return ": ".join(filter(None, ("no path leads there", self.blocker)))
         return self.blocker or "no progress" if self.outcome is TripOutcome.BLOCKED else ""
 
     @property
     def is_handed_over(self) -> bool:
-        """Whether the user's docking controller may be driving."""
-        return self.destination.is_controlled and self.is_there and self.outcome is not TripOutcome.ARRIVED
+        """Whether the user's program may be docking the robot with commands that overrule this trip."""
+        takes_commands = self._robot.config.takeover > 0 and not self._robot.intents.controller.is_used
+        is_docking = self.is_there and self.outcome is not TripOutcome.ARRIVED
+        return takes_commands and self.destination.is_controlled and is_docking
 
     def restart(self) -> None:
         """Forget the progress so far, and the lack of it."""
@@ -208,13 +215,18 @@ class Trip:
         if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):
             self._plan(context)
         self._measure(context)
-        positioning = self._positioning
-        if (self.is_there and (positioning is None or positioning.is_done)) or self._robot.progress.awaited_zone:
+        positioning, controller = self._positioning, self._robot.intents.controller
+        if controller.docking_error is not None and isinstance(positioning, Docking):
+            self.docking_error = controller.docking_error
+            controller.docking_error = None
+        is_settled = self.is_there and (positioning is None or positioning.is_done or controller.awaits_retry)
+        if is_settled or self._robot.progress.awaited_zone:
             self.restart()
         elif is_trying and not self._is_closed:
             self._watch_progress(context, self.remaining if positioning is None else positioning.remaining)
         if positioning is not None and positioning.is_done:
             self.outcome = TripOutcome.ARRIVED
+            self.docking_error = None
         elif self.watch.idle <= self._patience:
             self.outcome = TripOutcome.UNDER_WAY
         elif self.outcome is TripOutcome.UNDER_WAY:
@@ -273,6 +285,8 @@ class Trip:
         self.watch.elapse(config.period * (_WAITING if awaited and awaited not in context.neighbours.lost_names else 1))
         if self.watch.approach(remaining, context.here.numbers):
             self.blocker = ""
+        elif self._robot.intents.controller.error:
+            self.blocker = f"blocked by {self._robot.intents.controller.error}"
         elif awaited:
             self.blocker = f"blocked by {awaited}"
         elif context.active and (not self.blocker or any(limit.robot is not None for limit in context.active)):
@@ -295,7 +309,7 @@ class Trip:
         if not self.is_there:
             return None
         if positioning is None and destination.corridor is not None:
-            positioning = Docking(config, destination, destination.corridor)
+            positioning = Docking(config, destination, destination.corridor, self._robot.intents.controller)
         elif positioning is None:
             positioning = Positioning(config, destination.within, destination.heading, destination.within_angle)
         self._positioning = positioning

@@ -33,16 +33,9 @@ def form_problems(scenario: Scenario) -> Iterator[str]:
     if len(scenario.places) > MOST:
         yield f"places has {len(scenario.places)} entries, must have at most {MOST}"
         return
-    yield from sure(_controller_problems, scenario)
     owners: dict[str, int] = {}
     for index, place in enumerate(scenario.places):
         yield from sure(_form_problems, place, index, owners)
-
-
-def _controller_problems(scenario: Scenario) -> Iterator[str]:
-    for index in [index for index, place in enumerate(scenario.places) if place.controller][:1]:
-        if not scenario.external.takeover:
-            yield f"places[{index}].controller is true, but no robot takes your commands; set external.takeover"
 
 
 def name_problems(path: str, name: str) -> Iterator[str]:

@@ -226,6 +226,11 @@ class ChargingPlanner:
         self._docked = None if task.token is None else task.token.dock
         return task
 
+    def give_up(self, dock: int, tick: int) -> None:
+        """Leave a dock that the robot has failed to enter, and avoid it like one without power."""
+        self._supply.failed[dock] = tick
+        self._leaving = True
+
     def _grant(self, queue: str) -> PermitGrant | None:
         return self.rights.grant(queue) if self.exclusive is None else self.exclusive[1]
 

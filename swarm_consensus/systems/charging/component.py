@@ -152,6 +152,9 @@ class ChargingComponent(SystemComponent, SiteFollower):
         if self._trip is None or self._trip.destination is not destination:
             self._trip = Trip(self._robot, self.source, destination)
         self._trip.update(context)
+        if self._trip.docking_error is not None:
+            self._trip.docking_error = None
+            self.charging.give_up(permit[0], context.tick)
         if self._trip.outcome is not TripOutcome.ARRIVED:
             what = f"driving to {self.charging.docks[permit[0]].name}"
             self.errand = dataclasses.replace(self.errand, what=what, target=self._trip.target[:2], token=None)

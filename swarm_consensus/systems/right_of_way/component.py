@@ -36,7 +36,7 @@ from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE, RankedTri
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.targets import AHEAD, SLOW, TargetFinder, TargetKind, TrafficTarget, is_idle
-from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, timed
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, timed, until_stop
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import Work
 
@@ -173,6 +173,7 @@ class RightOfWay(SystemComponent):
             velocity = climbing(velocity, float(here[2]), self._level, situation.speed)
             return replace(preferred, velocity=velocity, arrived=False, keeps_course=True)
         u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)
+        self._robot.intents.detour = self._course_ahead
         if self._is_rectangle and planner.course and not self._is_wedged:
             later = _departure(planner.course, self._tick / self._rate, float(here[0]), float(here[1]), self._slowness)
             u, v = (u, v) if later is None else turning_to(situation, later[0], later[1])
@@ -187,6 +188,11 @@ class RightOfWay(SystemComponent):
             keeps_course=self._keeps_course or waits,
             waits_for=planner.blocker if waits and planner.blocker != NOBODY else None,
         )
+
+    def _course_ahead(self) -> Array:
+        """Return the planned course up to its next stop, (k, 2) m."""
+        assert self._planner.course is not None
+        return np.array(until_stop(self._planner.course, self._tick / self._rate, SLOW))
 
     def _share_control(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Leave the robot to the user's program, or follow the planned course at that program's speed."""

@@ -52,6 +52,18 @@ def resumed(trajectory: Trajectory, now: float, x: float, y: float, speed: float
     return found
 
 
+def until_stop(trajectory: Trajectory, now: float, slowest: float) -> list[tuple[float, float]]:
+    """Return the positions from `now` on, up to the first part that is slower than `slowest`, m/s; at least two."""
+    found, before = [position_at(trajectory, now)], now
+    for time, x, y in trajectory:
+        if time > now:
+            if math.hypot(x - found[-1][0], y - found[-1][1]) < slowest * (time - before):
+                break
+            found.append((x, y))
+            before = time
+    return found if len(found) > 1 else found * 2
+
+
 def hastened(trajectory: Trajectory, speed: float) -> Trajectory:
     """Return a trajectory at full speed along the same path, whose stops end when they did."""
     found = [trajectory[0]]

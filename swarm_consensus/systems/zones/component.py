@@ -202,6 +202,7 @@ class ZonesComponent(SystemComponent, SiteFollower):
             velocity[:2] = turning_to(situation, *self._approach.facing.tolist())
         elif place is not None:
             goal = np.concatenate((place, here[2:]))
+            self._robot.intents.detour = lambda: goal[None, :2]
             velocity = attraction(here, self._robot.planner.guidance.waypoint(here, goal), goal, GAIN, situation.speed)
         else:
             return preferred
@@ -218,7 +219,8 @@ class ZonesComponent(SystemComponent, SiteFollower):
 
     def constraints(self) -> Sequence[VelocityConstraint]:
         """Keep a robot whose path is not the planner's from driving against a lane. One under manual control may."""
-        if self._robot.intents.yielded_at < self._tick or (self._route is not None and len(self._route) == 1):
+        intents, is_planned = self._robot.intents, self._route is not None and len(self._route) == 1
+        if (intents.yielded_at < self._tick or is_planned) and not intents.controller.follows_path:
             return ()
         angles = [self._zones[zone].direction for zone in sorted(self._rule.inside)]
         return [VelocityConstraint((-math.cos(e), -math.sin(e)), 0.0, "zones") for e in angles if e is not None]

@@ -15,6 +15,7 @@ from campaign.judge import with_guarantees
 from campaign.script import Script
 from campaign.selection import features_of_seed
 from swarm_consensus.errors import InputError
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
@@ -31,6 +32,7 @@ class Case:
     attempt: int = 0  # with the seed, it determines the draws
     script: Callable[[Engine, Case], Script] = Interventions
     physics: str = "kinematic"
+    make_agent: Callable[..., Agent] = Agent
 
     @cached_property
     def scenario(self) -> Scenario:

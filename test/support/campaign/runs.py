@@ -17,13 +17,13 @@ from swarm_consensus.simulation.engine import Engine
 _CHECK_S = 3.0  # between two evaluations
 
 
-def run(case: Case, make_agent: Callable[..., Agent] = Agent) -> list[Finding]:
+def run(case: Case, make_agent: Callable[..., Agent] | None = None) -> list[Finding]:
     """Return the first violations, or else the work that has not resumed by the end. An exception is a finding too."""
     _ = case.scenario  # an invalid world is a fault of the caller, not a finding
     try:
         engine = case.make_engine()
         with closing(engine.world), infrequent_collection():
-            return _until_settled(case, engine, make_agent)
+            return _until_settled(case, engine, make_agent or case.make_agent)
     except Exception as error:
         where = traceback.extract_tb(error.__traceback__)[-1]
         return [Finding("exception", f"{error!r} in {Path(where.filename).name}:{where.lineno}")]

@@ -8,6 +8,7 @@ from itertools import islice
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.trip import THERE, Trip, TripOutcome
 from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.messages import ControllerResult
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario.places import SLACK
 from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks
@@ -108,14 +109,35 @@ class DeliveryExecution(Execution):
             deck.strike(why)
         if is_unchanged and action.abort and not result.fault:
             return
-        if is_unchanged and result.fault == "station" and (self.is_loaded or self.retries < TRIES):
+        if is_unchanged and result.fault == "station" and self._may_retry:
             self._pause = round(RETRY_S * self._robot.config.rate)
             self._station_error = why
             return
         # Nothing is known of other actions, so only the executor can tell that another robot may repeat one.
         may_repeat = result.fault == "robot" or (not result.fault and handling_of(action.action) == LOAD)
+        self._give_up(part, why, may_repeat and is_unchanged)
+
+    def _take_docking_error(self, part: Part, result: ControllerResult) -> None:
+        """Treat a fault of the station or of the robot like an executor's. The trip itself tries again."""
+        why = f"docking at {self._stop.name} has failed on {part.robot}: {result.error}"
+        self._trip.docking_error = None
+        self.retries += 1
+        if result.fault == "robot":
+            self._deck.withdraw(why)
+        if result.fault == "station" and self._may_retry:
+            self._station_error = why
+        else:
+            self._give_up(part, why, result.fault == "robot")
+
+    @property
+    def _may_retry(self) -> bool:
+        """Whether the robot tries again at a faulty station."""
+        return self.is_loaded or self.retries < TRIES
+
+    def _give_up(self, part: Part, why: str, may_repeat: bool) -> None:
+        """Leave the task to another robot if one `may_repeat` the stop, or else fail it."""
         tried = {*part.failed_on, part.robot}
-        may_pass = may_repeat and is_unchanged and not self.is_loaded and len(tried) < TRIES
+        may_pass = may_repeat and not self.is_loaded and len(tried) < TRIES
         self.has_failed = may_pass and self._checks.has_other_worker(self.task, tried)
         if not self.has_failed:
             self._fail(why)
@@ -136,6 +158,8 @@ class DeliveryExecution(Execution):
             return
         trip, stop = self._trip, self._stop
         trip.update(context, is_trying)
+        if trip.docking_error is not None:
+            self._take_docking_error(part, trip.docking_error)
         self.milestones.watch(trip, self.progress)
         self.remaining = trip.remaining if self.progress == self._first and not (trip.is_there or self._stayed) else 0.0
         self.activity = "travelling"
