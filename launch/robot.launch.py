@@ -3,6 +3,7 @@
 ``driver:=mavlink connection:=...`` also starts the driver for an ArduPilot or PX4 vehicle, and ``driver:=crazyflie
 connection:=...`` the driver for a Crazyflie. ``base:=...`` selects the topics of a known mobile base.
 ``mocap:=TOPIC`` takes the pose from motion capture instead of the base's odometry.
+``navigation:=nav2`` lets Nav2 follow the robot's paths and dock; start that with nav2.launch.py.
 
 ``ros2 launch`` exits with status 1 if a node failed to start or exited unexpectedly. Other processes of the launch,
 such as the vehicle's driver, keep running until then. The deadman and the robot node exit together, so that systemd can
@@ -28,6 +29,7 @@ from swarm_consensus.ros.environment import on_board_variables
 from swarm_consensus.ros.launching.caller import call
 from swarm_consensus.vehicles.bases import NEEDS_DEADMAN
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
+from swarm_consensus.vehicles.nav2.option import NAVIGATIONS
 from swarm_consensus.vehicles.scanners import scan_topic
 
 DRIVERS = {  # executable, and an example of `connection`
@@ -40,6 +42,7 @@ CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
 TOPICS |= {name: name for name in map(scan_topic, range(8))}  # as many as a vehicle can have
 TOPICS |= {"tx": "/swarm/air", "rx": "/swarm/air"}
+TOPICS |= {"cmd_vel_manual": "cmd_vel_manual"}  # a joystick, while Nav2 has cmd_vel_in
 TOPICS |= {"tf": "/tf"}  # also remaps `/tf_static`
 BASES = {  # topics relative to the robot's namespace; config/ has a parameter file for each base
     "ros2_control": {"odom": "diff_drive_controller/odom", "cmd_vel": "diff_drive_controller/cmd_vel"},
@@ -84,6 +87,13 @@ def generate_launch_description() -> LaunchDescription:
                 choices=["", "true", "false"],
                 description="false: leave goal_pose and navigate_to_pose to Nav2",
             ),
+            DeclareLaunchArgument(
+                "navigation",
+                default_value="",
+                choices=["", *NAVIGATIONS],
+                description="nav2: Nav2's servers follow the robot's paths and dock it",
+            ),
+            DeclareLaunchArgument("nav2_namespace", default_value="", description="of Nav2 (default: the robot's)"),
             DeclareLaunchArgument(
                 "stamped",
                 default_value="",
@@ -172,7 +182,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     scenario, robot, base = Path(argument("scenario")).resolve(), argument("robot"), argument("base")
     files = _parameter_files(call("vehicle_kind", scenario=str(scenario), robot=robot), base, argument("params_file"))
     texts = {"scenario": str(scenario), "robot": robot}  # these override params_file
-    optional = ("seal", "keys", "scan_frames", "record_folder", *DESCRIPTIONS)
+    optional = ("seal", "keys", "scan_frames", "record_folder", "navigation", "nav2_namespace", *DESCRIPTIONS)
     texts |= {name: argument(name) for name in optional if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
     own |= {name: argument(name).lower() == "true" for name in SWITCHES if argument(name)}

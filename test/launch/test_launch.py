@@ -80,6 +80,13 @@ def test_robot_launch_remaps_radio_and_vehicle_topics() -> None:
     assert set(robot.expanded_remapping_rules) == {("odom", "/gps/odom"), ("tx", "/swarm/air"), ("rx", "/swarm/air")}
 
 
+def test_robot_launch_passes_the_options_of_nav2_on() -> None:
+    (robot,) = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", navigation="nav2", nav2_namespace="/")
+    given = "".join(Path(file).read_text() for file, _ in robot._Node__expanded_parameter_arguments)
+    assert "navigation: nav2" in given
+    assert "nav2_namespace: /" in given
+
+
 @pytest.mark.parametrize(("given", "stays"), [({}, False), ({"link": "udp"}, True), ({"on_board": "true"}, True)])
 def test_on_board_keeps_all_launched_nodes_on_the_computer(
     given: dict[str, str], stays: bool, monkeypatch: pytest.MonkeyPatch

@@ -10,6 +10,9 @@ from types import ModuleType
 
 import pytest
 
+_SERVERS = Path(os.environ.get("SWARM_NAV2", "/nowhere"), "lib/opennav_docking")
+needs_servers = pytest.mark.skipif(not _SERVERS.is_dir(), reason="SWARM_NAV2 is no install prefix with Nav2's servers")
+
 
 def import_nav2(module: str, monkeypatch: pytest.MonkeyPatch) -> ModuleType:
     """Import such a module and make it available to child processes, or skip the test."""

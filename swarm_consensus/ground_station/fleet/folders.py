@@ -6,7 +6,7 @@ import os
 import re
 import stat
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -58,6 +58,7 @@ from swarm_consensus.scenario.syntax.text import read, write
 from swarm_consensus.systems.operators.public import ACTIONS, ROLES, includes
 from swarm_consensus.utilities.plugins import MANIFEST, look_in
 from swarm_consensus.utilities.whole_file import write_durably
+from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
 
 __all__ = ["GROUND", "KEYS", "WORLD", "Made", "make", "operators_of", "write_fleet"]
 _LINE = re.compile(r" \(line \d+\)$")
@@ -185,9 +186,10 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     whole = all(entry.group is None for entry in scenario.robots)
     is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_deployed_earlier(path)
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
+    navigation_notes = _checked_navigation(scenario, robots, how)
     _writable(out)
     before, notes = read_record(out), [*deployment_warnings(scenario), *takeoff_warnings(scenario, deployed=True)]
-    notes += emulation_warnings(scenario)
+    notes += [*emulation_warnings(scenario), *navigation_notes]
     if computer_names(scenario) and is_unicast(how):
         notes.append(_ONE_RECEIVER)
     if is_deployed_earlier(out / GROUND / WORLD):
@@ -201,6 +203,17 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     for name, data in floor_plan.items():
         write_file(out / GROUND / name, data)
     return replace(made, modules=modules, warnings=tuple(f"{world}: {note}" for note in notes))
+
+
+def _checked_navigation(scenario: Scenario, robots: Sequence[PlacedRobot], how: Starting) -> list[str]:
+    """Refuse a wrong option ``navigation``, and return a note if no robot would use a place's ``controller``."""
+    navigation = dict(each.partition(":=")[::2] for each in how.arguments).get("navigation") or "own"
+    check_navigation(navigation, [robot.name for robot in robots if robot.model.dims != 2])
+    place = next((each.name for each in scenario.places if each.controller), None)
+    if place is None or navigation == NAV2 or scenario.external.takeover:
+        return []
+    repair = f"give navigation:={NAV2}, or list them in external.takeover for your own docking controller"
+    return [f"place {place} has controller: true, but the robots will dock by themselves: {repair}"]
 
 
 def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:

@@ -180,6 +180,9 @@ def _battery(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
 def _vehicle(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     for text in measured.parameters:
         yield Problem("vehicle", f"{text}; or start the driver with configure:=true")
+    if measured.nav2 is not None:
+        yield from (Problem("vehicle", text) for text in [measured.nav2.unavailable] if text)
+        yield from (Problem("vehicle", text, red=False) for text in measured.nav2.problems)
     if measured.vehicle and not measured.parameters:
         yield Problem("vehicle", f"the driver reports: {measured.vehicle}", red=False)
 

@@ -45,6 +45,13 @@ class TransformStats(msgspec.Struct, frozen=True):
     age: float | None = None  # s, since its stamp advanced, or behind the odometry's if that is more; None: static
 
 
+class Nav2Stats(msgspec.Struct, frozen=True):
+    """The state of the Nav2 that drives a robot."""
+
+    unavailable: str = ""  # why it takes no goals
+    problems: tuple[str, ...] = ()  # its parameters that conflict with the robot's settings
+
+
 class Readiness(msgspec.Struct, frozen=True):
     """All preflight measurements of one robot."""
 
@@ -79,6 +86,7 @@ class Readiness(msgspec.Struct, frozen=True):
     transforms: tuple[TransformStats, ...] = ()  # from the world frame to the odometry's, then from body to sensor
     assumed_body: str = ""  # the odometry's child frame, if it counts as the body frame for lack of a transform
     emulation: str = ""  # the radio that it imposes on received frames; '' if it imposes none
+    nav2: Nav2Stats | None = None  # None: the node itself drives
 
 
 encode = msgspec.json.Encoder().encode

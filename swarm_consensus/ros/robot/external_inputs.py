@@ -8,7 +8,8 @@ action ``navigate_to_pose``         nav2_msgs/NavigateToPose           the same 
 service ``bt_navigator/get_state``  lifecycle_msgs/GetState            with the action: active once it can move
 ==================================  =================================  ==============================================
 
-While another node serves ``navigate_to_pose``, as Nav2 does, goals are left to that node.
+While another node serves ``navigate_to_pose``, as Nav2 does, goals are left to that node. With
+``navigation:=nav2``, ``cmd_vel_manual`` replaces ``cmd_vel_in``.
 """
 
 from __future__ import annotations
@@ -42,14 +43,16 @@ _HEAD, _STAMP, _POSE = 4, 8, 56  # bytes
 class ExternalInputs:
     """Collects the user's inputs between ticks.
 
-    Without `goals`, the node never serves goals.
+    Without `goals`, the node never serves goals. `topic` is that of the velocities.
     """
 
-    def __init__(self, node: Node, agent: Agent, control: ExternalControl, frames: RobotFrames, goals: bool) -> None:
+    def __init__(
+        self, node: Node, agent: Agent, control: ExternalControl, frames: RobotFrames, goals: bool, topic: str
+    ) -> None:
         self._node, self._agent, self._takes_goals = node, agent, goals
         if frames.names.world:  # the first command in ``map`` needs to know whether tf has that frame
             frames.listen()
-        self._velocity = VelocityInput(node, frames)
+        self._velocity = VelocityInput(node, frames, topic)
         self._plan = PlanInput(node, frames)
         self._goals = GoalInput(node, control, frames)
         self._action = action_type() if goals else None
@@ -92,7 +95,7 @@ class ExternalInputs:
 
     def faults(self) -> str:
         """Return why the last velocity, plan or goal was refused; '' if none was."""
-        faults = {"cmd_vel_in": self._velocity.fault, "plan": self._plan.fault, "goal": self._goals.fault}
+        faults = {self._velocity.name: self._velocity.fault, "plan": self._plan.fault, "goal": self._goals.fault}
         return "; ".join(f"{name}: {fault}" for name, fault in faults.items() if fault)
 
 

@@ -27,7 +27,7 @@ from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.ground_station.preflight.checks import checks_of, digest, problems, reason_to_wait
 from swarm_consensus.ground_station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
-from swarm_consensus.ground_station.preflight.readiness import Readiness, encode
+from swarm_consensus.ground_station.preflight.readiness import Nav2Stats, Readiness, encode
 from swarm_consensus.ground_station.relay import packets
 from swarm_consensus.ground_station.relay.forwarder import ReportForwarder
 from swarm_consensus.robot.agent import Agent
@@ -46,6 +46,7 @@ from swarm_consensus.utilities.cdr import ODOMETRY
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator
+    from swarm_consensus.ros.robot.nav2_client import Nav2Client
     from swarm_consensus.ros.robot.scan_input import ScanInput
 
 TOPIC, MEASURED = "preflight", "measured"
@@ -64,7 +65,7 @@ class PreflightProbe:
     `longest_tick` returns the duration of the node's longest recent tick, s. `link` supplies the frames.
     It also measures while a station asks `reports` for it, and sends the measurements there.
     `frames` supplies the transforms that the odometry uses. With an `emulator`, it measures the real network, but
-    reports only the senders whose frames reach the agent.
+    reports only the senders whose frames reach the agent. `nav2` is the node's client, if Nav2 drives the robot.
     """
 
     def __init__(
@@ -82,11 +83,13 @@ class PreflightProbe:
         reports: ReportForwarder | None = None,
         frames: RobotFrames | None = None,
         emulator: RadioEmulator | None = None,
+        nav2: Nav2Client | None = None,
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
         self._name, self._scans, self._longest_tick, self._reports = params.robot, scans, longest_tick, reports
         self._frames = frames
         self._emulator = emulator
+        self._nav2 = nav2
         self._folder = params.storage or params.scenario.parent / FOLDER
         self._store = store_time(self._folder)
         self._text, self._settings = digest(params.scenario.read_bytes()), settings
@@ -197,6 +200,7 @@ class PreflightProbe:
             transforms=() if frames is None else frames.measured(),
             assumed_body=frames.body if frames is not None and frames.is_body_assumed else "",
             emulation="" if emulator is None else emulator.description,
+            nav2=None if self._nav2 is None else Nav2Stats(self._nav2.unavailable, tuple(self._nav2.problems())),
         )
 
     def _publish(self, measured: Readiness) -> None:

@@ -31,6 +31,7 @@ service ``arm``         std_srvs/Trigger                   as ``resume``; also `
 service ``lock/*``      std_srvs/SetBool                   acquire or release a lock of ``agreement.locks``
 ======================  =================================  ==========================================================
 
+With ``navigation:=nav2``, it is a client of Nav2's actions; see `swarm_consensus.ros.robot.nav2_client`.
 With ``link:=udp``, datagrams replace ``rx`` and ``tx``; see `swarm_consensus.ros.link.radio_link`.
 On SIGINT or SIGTERM the node stops the vehicle, leaves the swarm and exits. A retired robot's node exits with status 0.
 A computer of ``agreement.computers`` runs a `ComputerNode`. It reads no sensor, and publishes no command and no marker.
@@ -72,7 +73,16 @@ from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.messages import STOP, LifeState, Status, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.messages import (
+    STOP,
+    ControllerReport,
+    ExternalInput,
+    LifeState,
+    Status,
+    TickInput,
+    TickOutput,
+    VelocityCommand,
+)
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
@@ -128,11 +138,13 @@ from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.find import is_deployed_earlier
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.vehicles.nav2.option import NAV2
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator
     from swarm_consensus.ros.discovered_map import MapOutput
     from swarm_consensus.ros.robot.external_inputs import ExternalInputs
+    from swarm_consensus.ros.robot.nav2_client import Nav2Client
     from swarm_consensus.ros.robot.scan_input import ScanInput
 
 MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # used by every robot
@@ -171,6 +183,8 @@ class RobotNode(GuardedNode):
         False: leave ``goal_pose`` and ``navigate_to_pose`` to another node, whether or not it is running.
     network
         The link of a real robot, which also staggers its frames; None in a simulation.
+    nav2
+        The namespace of the Nav2 that drives the robot, '' for the robot's own; None if the node itself does.
     node
         Further arguments of rclpy's Node.
     """
@@ -186,6 +200,7 @@ class RobotNode(GuardedNode):
         drivers: DriverSettings = DEFAULT_DRIVERS,
         goals: bool = True,
         network: LinkSettings | None = None,
+        nav2: str | None = None,
         **node: Any,
     ) -> None:
         # In lockstep, the simulator's messages run the tick.
@@ -220,6 +235,7 @@ class RobotNode(GuardedNode):
         self.frames = RobotFrames(self.stopwatch, partial(listen, self), names)
         self._inputs = self._source(qualities)
         self.scans = self._scan_input()
+        self.nav2 = None if nav2 is None else self._nav2_client(nav2)
         self._external = self._external_inputs(goals)
         self._map = self._map_output()
         self._durations: deque[float] = deque(maxlen=RECENT_S * self._rate)  # s, of recent ticks
@@ -236,9 +252,12 @@ class RobotNode(GuardedNode):
         self._logged_causes: set[str] = set()  # rejection causes already logged
         if self._real:
             load_graph_search()  # many lost robots make even an open site a large graph
-            steady = Clock(clock_type=ClockType.STEADY_TIME)
-            self.create_timer(DEADMAN_S, self._watch, clock=steady)
-            self.create_timer(1.0 / self._rate, self._watch_clock, clock=steady)
+            self._start_watchdogs()
+
+    def _start_watchdogs(self) -> None:
+        steady = Clock(clock_type=ClockType.STEADY_TIME)
+        self.create_timer(DEADMAN_S, self._watch, clock=steady)
+        self.create_timer(1.0 / self._rate, self._watch_clock, clock=steady)
 
     def _offer_services(self) -> None:
         self.create_service(Trigger, "halt", self._halt)
@@ -278,17 +297,23 @@ class RobotNode(GuardedNode):
 
         return MapOutput(self, self._agent)
 
+    def _nav2_client(self, namespace: str) -> Nav2Client:
+        from swarm_consensus.ros.robot.nav2_client import Nav2Client  # noqa: PLC0415 - few robots have it
+
+        return Nav2Client(self, self._agent, self.frames, namespace)
+
     def _external_inputs(self, goals: bool) -> ExternalInputs | None:
         """Subscribe to the user's inputs if the world file enables them."""
         if not self._agent.takes_commands:
             return None
         from swarm_consensus.ros.robot.external_inputs import ExternalInputs  # noqa: PLC0415 - few robots have them
+        from swarm_consensus.ros.robot.velocity_input import MANUAL, TOPIC  # noqa: PLC0415
         from swarm_consensus.systems.external.public import ExternalControl  # noqa: PLC0415
 
         control = self._agent.part(ExternalControl)
         if control is None:  # the commands come from a behaviour or a user's system
             return None
-        return ExternalInputs(self, self._agent, control, self.frames, goals)
+        return ExternalInputs(self, self._agent, control, self.frames, goals, TOPIC if self.nav2 is None else MANUAL)
 
     def emulate(self, emulator: RadioEmulator) -> None:
         """Pass all frames through an emulated radio before the agent and its flight record get them."""
@@ -304,9 +329,7 @@ class RobotNode(GuardedNode):
         within_tick = tick_at(self.get_clock().now().nanoseconds, self._rate) >= self._inputs.tick
         slow = not self.stopwatch.is_paused() and self.stopwatch.is_simulated and within_tick  # a slow simulation
         if self._inputs.tick == self._seen and not slow:
-            self.stop()
-            if self._external is not None:
-                self._external.discard()
+            self._pause()
             if self.stopwatch.is_simulated and within_tick:  # normal before a simulation starts and in a pause
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
         self._seen = self._inputs.tick
@@ -314,6 +337,13 @@ class RobotNode(GuardedNode):
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
+
+    def _pause(self) -> None:
+        """Stop the vehicle while no tick runs, and forget the commands that wait for one."""
+        self.stop()
+        for source in (self._external, self.nav2):
+            if source is not None:
+                source.discard()
 
     def _driver_fault(self) -> str:
         """Return why no driver gets the commands, or ''."""
@@ -325,9 +355,7 @@ class RobotNode(GuardedNode):
         if now >= self._inputs.tick or self._last_status is None:
             self._periods_behind = 0
             return
-        self.stop()
-        if self._external is not None:
-            self._external.discard()
+        self._pause()
         if self._periods_behind % _reports_every(self._rate) == 0:
             status = set_back(self._last_status, (self._inputs.tick - now) / self._rate)
             self.get_logger().warning(status.mode, throttle_duration_sec=5.0)
@@ -375,6 +403,11 @@ class RobotNode(GuardedNode):
         if self._external is not None:
             with self.dropping("the user's inputs"):
                 tick_input.external = self._external.take(tick_input.tick, self._heading)
+        if self.nav2 is not None:
+            external = tick_input.external = tick_input.external or ExternalInput()
+            external.controller = ControllerReport()  # so that the robot waits for Nav2 even if the next line fails
+            with self.dropping("Nav2's answers"):
+                external.controller = self.nav2.take(tick_input.tick, self._heading)
         if self.reports is not None:
             with self.dropping("packets of ground stations"):  # the agent then refuses them
                 tick_input.frames = self.reports.take(self._without_questions(tick_input.frames), tick_input.tick)
@@ -399,6 +432,9 @@ class RobotNode(GuardedNode):
     def _publish_outputs(self, tick: int) -> None:
         """Publish what the vehicle does not wait for. One output that fails does not hold up the others."""
         self.log_error()
+        if self.nav2 is not None:
+            with self.dropping("a goal for Nav2"):
+                self.nav2.follow()
         with self.dropping("its text topics"):
             self._texts.publish()
         if self.reports is not None:
@@ -463,7 +499,7 @@ class RobotNode(GuardedNode):
         mode = without_numbers(status.mode) if unused else status.mode
         if mode != self._mode:
             # two calls: rclpy forbids changing the severity of a call site
-            if status.faulty or unused or status.reason is Reason.DISK:
+            if status.faulty or unused or status.reason in (Reason.DISK, Reason.NO_CONTROLLER):
                 self.get_logger().warning(status.mode)
             else:
                 self._log_mode(status)
@@ -502,8 +538,8 @@ class RobotNode(GuardedNode):
 
     def _own_values(self) -> Iterator[KeyValue]:
         """Yield the keys of the status that the agent does not know."""
-        if self._external is not None:
-            yield KeyValue(key="input_refused", value=self._external.faults())
+        if faults := [source.faults() for source in (self.nav2, self._external) if source is not None]:
+            yield KeyValue(key="input_refused", value="; ".join(filter(None, faults)))
         if self.emulator is not None:
             yield KeyValue(key="radio_emulation", value=self.emulator.description)
 
@@ -654,7 +690,11 @@ def _serve(params: RobotParameters) -> None:
     )
     options = params.stamped, params.cmd_vel_frame, drivers, params.goals, params.network if params.is_real else None
     node = (ComputerNode if agent.config.is_computer else RobotNode)(
-        agent, params.pace, *options, namespace=params.robot
+        agent,
+        params.pace,
+        *options,
+        params.nav2_namespace if params.navigation == NAV2 else None,
+        namespace=params.robot,
     )
     node.recorder = recorder
     shares_air = params.pace == "clock" and node.resolve_topic_name("rx") == AIR  # as in Gazebo, which has no radio
@@ -681,6 +721,7 @@ def _serve(params: RobotParameters) -> None:
             link=node.link,
             reports=node.reports,
             emulator=node.emulator,
+            nav2=node.nav2,
         )
         if model.dims == 2 and not agent.config.is_computer and (text := shared_memory_warning()):
             node.get_logger().warning(text)

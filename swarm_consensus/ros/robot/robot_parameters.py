@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, cast, get_args
 
@@ -33,10 +34,12 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
 from swarm_consensus.scenario.placement import place, placed_roster
 from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator
 
+_NAMESPACE = re.compile(r"/?([A-Za-z_]\w*(/[A-Za-z_]\w*)*/?)?", re.ASCII)
 Pace = Literal["lockstep", "clock"]
 Seal = Literal["identity", "group", "none", "simulated"]
 
@@ -64,6 +67,8 @@ class RobotParameters:
     record: bool | None = None
     record_folder: Path | None = None
     record_mb: int = DEFAULT_MB
+    navigation: str = field(default="own", kw_only=True)
+    nav2_namespace: str = field(default="", kw_only=True)
     network: LinkSettings = LinkSettings()  # the parameters link, peers, interface and on_board
     disk: int = 0  # no ROS parameter: added to the disk ID of a simulated robot whose computer was replaced
 
@@ -93,6 +98,8 @@ PARAMETERS = {
     "record": (bool, "Whether to keep a flight record; default: true, except in lockstep or with seal simulated"),
     "record_folder": (str, "Folder in which the flight recorder keeps ROBOT.flights; default: storage"),
     "record_mb": (int, "Size limit of the robot's flight records, MB"),
+    "navigation": (str, "Who follows the robot's paths and docks it: own (this node), or nav2"),
+    "nav2_namespace": (str, "Namespace of Nav2's servers, such as /; default: the robot's"),
     **{name: (str, text) for name, text in DESCRIPTIONS.items()},
     "on_board": (bool, "Whether only frames leave this computer, and no ROS topic or service; default: true with udp"),
 }
@@ -129,6 +136,12 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
     record_mb = given.get("record_mb", DEFAULT_MB)
     if record_mb < LEAST_MB:
         raise SwarmError(f"parameter record_mb is {record_mb}, must be at least {LEAST_MB}; record:=false keeps none")
+    navigation, nav2_namespace = given.get("navigation") or "own", given.get("nav2_namespace", "")
+    check_navigation(navigation, [])
+    if navigation == NAV2 and pace == "lockstep":
+        raise SwarmError("parameter navigation is nav2, which needs pace clock: Nav2 does not wait for a simulator")
+    if not _NAMESPACE.fullmatch(nav2_namespace):
+        raise SwarmError(f"parameter nav2_namespace is '{nav2_namespace}', must be a ROS namespace, such as / or /amr")
     network = read_link(given)
     if network != LinkSettings() and (pace == "lockstep" or sealing == "simulated"):
         raise SwarmError("parameters link and on_board apply only to real robots: with pace clock, and real keys")
@@ -153,6 +166,8 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         record_folder=Path(given["record_folder"]) if given.get("record_folder") else None,
         record_mb=record_mb,
         network=network,
+        navigation=navigation,
+        nav2_namespace=nav2_namespace,
     )
 
 
@@ -234,6 +249,7 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
     config = configs[names.index(params.robot)]
     if params.seal != "simulated":  # the world file counts for more than the additions that the robot has stored
         config = replace(config, roster=configs[-1].roster, additions=configs[-1].additions)
+    check_navigation(params.navigation, [params.robot] * (config.is_computer or config.dims != 2))
     named, count = len(scan_frames(params)), len(config.vehicle.scanners)
     if named > count and not config.is_computer:
         raise SwarmError(

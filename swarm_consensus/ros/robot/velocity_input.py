@@ -22,6 +22,7 @@ from swarm_consensus.ros.robot.transforms import frame_name
 from swarm_consensus.ros.wire import WORLDS
 
 TOPIC = "cmd_vel_in"
+MANUAL = "cmd_vel_manual"  # the user's own commands, while Nav2 has the other topic
 LOG_S = 5.0  # s, between two warnings about a stream of unusable messages
 _UNNAMED = "_NODE_NAME_UNKNOWN_"  # an endpoint can be discovered before its node
 _JOYSTICK = "teleop_twist_joy"  # the default `frame_id` of that package, which means the body frame
@@ -35,21 +36,22 @@ def other_publishers(node: Node, topic: str) -> list[str]:
 
 
 class VelocityInput:
-    """Keeps the latest message on ``cmd_vel_in`` for the next tick.
+    """Keeps the latest message on a `topic` for the next tick.
 
     Raises
     ------
     SwarmError
-        If ``cmd_vel_in`` and ``cmd_vel`` are remapped to the same topic.
+        If that and ``cmd_vel`` are remapped to the same topic.
     """
 
-    def __init__(self, node: Node, frames: RobotFrames) -> None:
+    def __init__(self, node: Node, frames: RobotFrames, topic: str = TOPIC) -> None:
         self._node = node
+        self.name = topic
         self._frames = frames
-        self._topic, self._output = node.resolve_topic_name(TOPIC), node.resolve_topic_name(commands.TOPIC)
+        self._topic, self._output = node.resolve_topic_name(topic), node.resolve_topic_name(commands.TOPIC)
         if self._topic == self._output:
             raise SwarmError(
-                f"{TOPIC} and {commands.TOPIC} are both {self._topic}, so the robot would follow its own commands:"
+                f"{topic} and {commands.TOPIC} are both {self._topic}, so the robot would follow its own commands:"
                 " remap one of them"
             )
         names = frames.names
@@ -83,7 +85,7 @@ class VelocityInput:
     def _subscribe(self) -> None:
         kind = commands.TYPES[self._stamped]
         try:  # best effort, which matches reliable publishers too
-            self._subscription = self._node.create_subscription(kind, TOPIC, self._on_message, CLOCK.control)
+            self._subscription = self._node.create_subscription(kind, self.name, self._on_message, CLOCK.control)
         except RuntimeError:  # Fast DDS: another node of this process uses the topic with the other type
             self._subscription = None
 
@@ -110,7 +112,7 @@ class VelocityInput:
             return None
         command, self.fault = self._read(message, now, heading)
         if self.fault:
-            self._node.get_logger().warning(f"{TOPIC} refused: {self.fault}", throttle_duration_sec=LOG_S)
+            self._node.get_logger().warning(f"{self.name} refused: {self.fault}", throttle_duration_sec=LOG_S)
         return command
 
     def _read(self, message: Any, now: int, heading: float) -> tuple[VelocityCommand | None, str]:

@@ -116,3 +116,8 @@ a braking vehicle may turn towards a zone:
   new: 'if False:'
   origin: docs/specification/zones.md
   guarantee: S17
+an external controller may drive against a lane:
+  file: systems/zones/component.py
+  old: ' and not intents.controller.follows_path'
+  new: ''
+  origin: docs/specification/nav2.md

@@ -448,3 +448,18 @@ def test_only_a_real_robot_records_by_default_and_its_limit_is_checked() -> None
     assert [is_recorded(check_parameters(given | more, "/")) for more in cases] == [True, False, False, False, True]
     with pytest.raises(SwarmError, match="record_mb is 0, must be at least 10"):
         check_parameters(given | {"record_mb": 0}, "/")
+
+
+@pytest.mark.parametrize(
+    ("given", "text"),
+    [
+        ({"robot": "drone_south"}, "drives only rovers, but drone_south is none: leave the option out"),
+        ({"navigation": "move_base"}, "navigation is 'move_base', must be own or nav2"),
+        ({"pace": "lockstep"}, "needs pace clock"),
+        ({"nav2_namespace": "my robot"}, "must be a ROS namespace"),
+    ],
+)
+def test_nav2_is_refused_where_it_cannot_drive(given: dict[str, str], text: str, tmp_path: Path) -> None:
+    usual = {"scenario": SWAP, "robot": "rover_west", "navigation": "nav2", "seal": "none", "storage": str(tmp_path)}
+    with pytest.raises(SwarmError, match=text):
+        load_agent(check_parameters(usual | given, ""))
