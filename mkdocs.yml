@@ -131,6 +131,7 @@ nav:
       - specification/videos.md
       - specification/ros-interface.md
       - specification/external-inputs.md
+      - specification/nav2.md
       - specification/plugins.md
       - specification/learning.md
       - specification/frames.md
