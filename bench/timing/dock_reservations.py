@@ -28,7 +28,7 @@ from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.network.frame import MTU, Frame, Parcels, encode
 from swarm_consensus.network.keys import SIGNATURE
-from swarm_consensus.network.mesh import MeshSettings
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.systems.charging.device import Station

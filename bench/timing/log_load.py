@@ -21,7 +21,7 @@ from simulator.lone import LoneFacts
 
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.network.frame import MTU, Parcels
-from swarm_consensus.network.mesh import MeshSettings
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.utilities.arrays import Array
 

@@ -23,8 +23,9 @@ from rich.table import Table
 from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.network.frame import MTU, unpack_ids
 from swarm_consensus.network.frame import Parcels as Message
-from swarm_consensus.network.mesh import Mesh, MeshSettings, ParcelTrack
+from swarm_consensus.network.mesh import Mesh, ParcelTrack
 from swarm_consensus.network.mesh_parts import UNKNOWN, Parcel
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.utilities.arrays import Array
 
 RATE = 20

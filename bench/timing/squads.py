@@ -37,7 +37,8 @@ from swarm_consensus.agreement.storage import NUMBERED
 from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.plots import BLUE, RED
 from swarm_consensus.network.frame import MTU, Parcels
-from swarm_consensus.network.mesh import Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.squads.configuration import LEAST, form_squads
 from swarm_consensus.systems.squads.global_state import SquadConfig, SquadLogConfig

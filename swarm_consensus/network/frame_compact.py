@@ -7,6 +7,7 @@ to four bytes and any other takes nine, so the sender decides what to round. Thi
 
 from __future__ import annotations
 
+import math
 import re
 import struct
 from typing import Any, Final
@@ -55,7 +56,7 @@ class CompactWriter:
     """Appends values to a payload."""
 
     def __init__(self) -> None:
-        self.data = bytearray()
+        self.data: list[int] = []  # bytes; compiled code appends to a list much faster than to a bytearray
 
     def count(self, value: int) -> None:
         """Write a non-negative integer, seven bits per byte (LEB128)."""
@@ -71,10 +72,10 @@ class CompactWriter:
         if value == reference:
             self.count(_SAME)
         elif abs(value) < 1e9 and abs(reference) < 1e9 and _rounded(value) == value:
-            self.count(2 + _zigzag(round(1000.0 * value) - round(1000.0 * reference)))
+            self.count(2 + _zigzag(_millimetres(value) - _millimetres(reference)))
         else:
             self.count(_EXACT)
-            self.data += _DOUBLE.pack(value)
+            self.data.extend(_DOUBLE.pack(value))
 
     def point(self, point: Any, reference: Any) -> None:
         for axis in range(3):
@@ -85,12 +86,12 @@ class CompactWriter:
         short = _RUN.sub(_shorten, data) if _has_run(data) else data
         saves = len(short) < len(data)
         self.count(2 * len(short) + 1 if saves else 2 * len(data))
-        self.data += short if saves else data
+        self.data.extend(short if saves else data)
 
     def anchor(self, anchor: Any, position: Any) -> None:
         if anchor is not None:
             for axis in range(3):
-                self.signed(anchor[axis] - round(1000.0 * position[axis]))
+                self.signed(anchor[axis] - _millimetres(position[axis]))
 
 
 class CompactReader:
@@ -123,7 +124,7 @@ class CompactReader:
         code = self.count()
         if code == _EXACT:
             return float(_DOUBLE.unpack(self.take(8))[0])
-        return reference if code == _SAME else (round(1000.0 * reference) + _signed(code - 2)) / 1000.0
+        return reference if code == _SAME else (_millimetres(reference) + _signed(code - 2)) / 1000.0
 
     def point(self, reference: list[float]) -> list[float]:
         return [self.real(number) for number in reference]
@@ -137,11 +138,19 @@ class CompactReader:
         return data
 
     def anchor(self, is_sent: int, position: list[float]) -> list[int] | None:
-        return [self.signed() + round(1000.0 * number) for number in position] if is_sent else None
+        return [self.signed() + _millimetres(number) for number in position] if is_sent else None
+
+
+def _millimetres(length: float) -> int:
+    """Return ``round(1000.0 * length)``, which compiled code would leave to the interpreter."""
+    exact = 1000.0 * length
+    whole = math.floor(exact)
+    rest = exact - whole
+    return whole + 1 if rest > 0.5 or (rest == 0.5 and whole & 1) else whole
 
 
 def _rounded(length: float) -> float:
-    return round(1000.0 * length) / 1000.0
+    return _millimetres(length) / 1000.0
 
 
 def in_mm(point: Vector) -> Vector:

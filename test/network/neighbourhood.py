@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterable
 import msgspec
 
 from swarm_consensus.network.frame import Parcels
-from swarm_consensus.network.mesh import Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
+from swarm_consensus.network.mesh_settings import MeshSettings
 
 RATE = 20
 _decoder = msgspec.msgpack.Decoder(Parcels)

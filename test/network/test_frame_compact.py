@@ -139,3 +139,8 @@ def test_mutated_frames_are_decoded_or_refused(seed):
             assert all(abs(number) <= FARTHEST for number in frame.position)
             accepted += 1
     assert 100 < accepted < 2400
+
+
+@given(st.floats(-1e9, 1e9) | st.integers(-9999, 9999).map(lambda halves: halves / 2000.0))
+def test_lengths_are_rounded_as_python_rounds_them(length):
+    assert in_mm((length, 0.0, 0.0))[0] == round(1000.0 * length) / 1000.0

@@ -13,7 +13,7 @@ from neighbourhood import Air, Links, row
 from swarm_consensus.errors import InputError
 from swarm_consensus.network.frame import MTU, Parcels, packed
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.network.mesh import ACKS, CHECKS, TRACKS, WITNESSES, Authors, Mesh, MeshSettings
+from swarm_consensus.network.mesh import ACKS, CHECKS, TRACKS, WITNESSES, Mesh
 from swarm_consensus.network.mesh_parts import (
     FRAGMENT,
     LARGEST,
@@ -29,6 +29,7 @@ from swarm_consensus.network.mesh_parts import (
     split,
     write,
 )
+from swarm_consensus.network.mesh_settings import Authors, MeshSettings
 
 
 def hears(mesh: Mesh, *parcels: Parcel | bytes, sender: int = 1) -> list[tuple[int, bytes]]:

@@ -21,8 +21,9 @@ from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE, try_decode
 from swarm_consensus.network.keys import PrivateKey, PublicKey
-from swarm_consensus.network.mesh import Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
 from swarm_consensus.network.mesh_parts import LARGEST, FragmentBuffer
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.systems.decisions.replicas import (

@@ -8,7 +8,7 @@ from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.schedule import Every, Schedule
 from swarm_consensus.agreement.trigger import Times
-from swarm_consensus.network.mesh import MeshSettings
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.roster import members, names_of, roster_names
 from swarm_consensus.systems.shared_log.log_node import LogConfig

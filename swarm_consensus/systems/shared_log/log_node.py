@@ -35,7 +35,7 @@ from swarm_consensus.agreement.sessions import Command, Machine, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
 from swarm_consensus.errors import try_decode
-from swarm_consensus.network.mesh import MeshSettings
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.robot.failures import described
 from swarm_consensus.systems.shared_log.read_barrier import Currency, ReadBarrier
 from swarm_consensus.systems.shared_log.reordering import ReorderBuffer

@@ -10,8 +10,9 @@ from typing import TypeAlias
 from msgspec import Raw
 
 from swarm_consensus.network.frame import Message, Parcels
-from swarm_consensus.network.mesh import Authors, Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
 from swarm_consensus.network.mesh_parts import AROUND, FRAGMENT, WIDEST
+from swarm_consensus.network.mesh_settings import Authors, MeshSettings
 from swarm_consensus.robot.identity import Secrets, Trust
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext

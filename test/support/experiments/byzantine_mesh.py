@@ -15,7 +15,8 @@ from swarm_consensus.agreement.byzantine.decision import Timing
 from swarm_consensus.agreement.quorum import max_byzantine_faults
 from swarm_consensus.network.frame import Parcels
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.network.mesh import Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.decisions.captured import Plot, Traitor
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, DecisionTask, Keys

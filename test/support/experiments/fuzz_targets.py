@@ -23,7 +23,8 @@ from swarm_consensus.network.frame import COMPACT, Frame, FrameError, Note, enco
 from swarm_consensus.network.gossip import FileOffer, Pace, Transfer, Want, identifier, pack, unpack
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import BundleFault, sign
-from swarm_consensus.network.mesh import Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.network.replay import Marks
 from swarm_consensus.network.seal import Identity, Kind, Opener, Sealer, SealError
 from swarm_consensus.robot.disk import MemoryDisk

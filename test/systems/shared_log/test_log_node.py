@@ -292,6 +292,7 @@ def test_without_a_majority_nothing_is_committed_and_with_it_again_all_is() -> N
     assert swarm.settled(alone) > before
 
 
+@pytest.mark.source
 def test_identical_messages_are_multicast(monkeypatch: pytest.MonkeyPatch) -> None:
     sent: list[tuple[list[int], bytes]] = []
     send = Mesh.send

@@ -6,7 +6,8 @@ import pytest
 
 from swarm_consensus.agreement.raft.messages import Append, Message, ReadReply, ReadRequest
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.network.mesh import Mesh, MeshSettings
+from swarm_consensus.network.mesh import Mesh
+from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.systems.shared_log.log_node import UNSERVED, LogConfig, LogNode, _encoder
 
 SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6)
