@@ -131,6 +131,7 @@ a returning voter campaigns: test/systems/shared_log/test_fleet_log.py::test_for
 a robot admits itself: test/robot/test_membership_ledger.py::test_a_robot_that_returns_is_a_member_only_once_it_is_admitted
 a robot delivers a load that was taken off: test/systems/tasks/deliveries/test_loads.py::test_a_task_whose_load_was_taken_off_fails_instead_of_delivering_nothing
 a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.py::test_a_robot_whose_lease_has_lapsed_waits_until_the_reports_of_its_silence_have_expired
+a robot drives by itself the path that its controller has aborted: test/robot/test_delegation.py::test_a_robot_does_not_drive_the_last_metre_of_a_path_that_its_controller_has_aborted
 a robot drives off during an action: test/systems/tasks/deliveries/test_loads.py::test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer[True-a]
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
@@ -202,6 +203,7 @@ an action begins on the way: test/systems/tasks/deliveries/test_loads.py::test_a
 an action counts as published once it is durable: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
+an external controller may drive against a lane: test/robot/test_delegation.py::test_a_controller_cannot_drive_against_a_lane
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
 an idle rover parks in the way into a station: test/systems/tasks/deliveries/test_stations.py::test_an_idle_rover_that_starts_at_the_entrance_parks_elsewhere
 an internal error in the tick does not stop the robot: test/robot/test_internal_errors.py::test_a_system_that_fails_once_in_the_tick_stops_the_robot_until_its_restart[begin]

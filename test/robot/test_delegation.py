@@ -157,6 +157,23 @@ def test_a_robot_whose_paths_are_aborted_does_not_drive_by_itself_and_its_task_i
     assert np.diff(run.agent.failed_at).min() >= 1.0
 
 
+def test_a_robot_does_not_drive_the_last_metre_of_a_path_that_its_controller_has_aborted():
+    goal = (-1.0, 2.0)
+
+    class ObstructedAgent(ControlledAgent):
+        """Only the controller sees an obstacle just before the goal."""
+
+        def _step(self, pose):
+            if self.run and math.dist(pose[:2], goal) < 0.95:
+                self.run = Failing(104)
+            return super()._step(pose)
+
+    run = SiteRun(ObstructedAgent, orders=0, mission={"behaviour": "go_to", "goals_m": {"r0": list(goal)}})
+    run.until(lambda: "code 104" in run.status.text, 30.0)
+    run.wait(8.0)
+    assert math.dist(run.position, goal) > 0.5
+
+
 def test_a_silent_controller_is_reported():
     class SilentAgent(ControlledAgent):
         def begin(self, goal, pose):

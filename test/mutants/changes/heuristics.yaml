@@ -114,8 +114,3 @@ a robot drives by itself the path that its controller has aborted:
   old: is_refused = self._failure is not None and self._failure.goal.action is ControllerAction.FOLLOW
   new: is_refused = False
   origin: docs/specification/nav2.md
-nav2 gets goals although it commands the base directly:
-  file: ros/robot/nav2_client.py
-  old: self._bypass() or self._missing_server()
-  new: self._missing_server()
-  origin: docs/specification/nav2.md
