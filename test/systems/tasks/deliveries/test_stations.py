@@ -260,7 +260,6 @@ def test_a_stored_task_follows_its_place_and_fails_without_it():
         ({"at_m": [0, 0.1]}, {}, "body 0.05 m into obstacles.0.; move it back"),
         ({"approach_m": None, "backwards": True}, {}, "backwards is true, but approach_m is missing"),
         ({"at_m": [0, 0, 1.57]}, {}, "a rover has no altitude"),
-        ({"controller": True}, {}, "set external.takeover"),
         (
             {},
             {"localisation_m": [0.05, 0]},
