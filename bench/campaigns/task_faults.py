@@ -23,6 +23,7 @@ from experiments import task_runs
 from experiments.campaign import carried_on, options
 from experiments.records import Tally, fingerprint, read
 from joblib import delayed
+from source_marker import is_compiled
 
 import swarm_consensus
 
@@ -47,6 +48,8 @@ def main() -> None:
     parser.add_argument("--mutant", choices=task_runs.MUTANTS, default="", help="remove one mechanism")
     options(parser)
     chosen = parser.parse_args()
+    if chosen.mutant == "no token" and is_compiled(task_runs.TaskWorker):
+        parser.error("this mutant patches compiled code; set SWARM_COMPILED=0")
     sources = sorted(Path(swarm_consensus.__file__).parent.rglob("*.py"))
     code, end = fingerprint([Path(task_runs.__file__), *sources]) + chosen.mutant, chosen.first + chosen.runs
     asked = [(first, min(first + TOGETHER, end)) for first in range(chosen.first, end, TOGETHER)]

@@ -88,7 +88,6 @@ class MotionGuidance:
         self._geofence = geofence
         self._planner = planner
         self._perception = shield.filter.perception
-        self._dims: int = config.vehicle.dims
         self._speed: float = config.roster[config.index].speed
         self.deadlock = DeadlockResolver(config, planner.ahead)
         self.progress = ProgressMonitor(config, planner)
@@ -236,7 +235,7 @@ class MotionGuidance:
             return False
         constraints = self._constraints(now.tick)
         stop: Limit | None = _STAYS if shield.stays else constraints.blocked
-        if stop is not None and self._dims == 3:
+        if stop is not None and self._tracking.body.traits.flies:
             return False
         if stop is not None:  # a rover may still turn on the spot
             constraints.add_stop(stop)
@@ -272,7 +271,12 @@ class MotionGuidance:
         law = self.arbiter.law
         if not (law is None or law.is_assisted or tracking.body.strayed or tracking.body.off is not None):
             return MotionRequest(self._paced(original))
-        if self._neighbours.uncertain and preferred.pushing and self._dims == 3 and self.giving_way.cause is None:
+        if (
+            self._neighbours.uncertain
+            and preferred.pushing
+            and self._tracking.body.traits.flies
+            and self.giving_way.cause is None
+        ):
             original = self._airspace.overfly(self._neighbours, original, self._geofence.band)
             original = original if preferred.keeps_course else self._airspace.keep_right(self._neighbours, original)
         self._original = original
@@ -336,7 +340,12 @@ class MotionGuidance:
         if preferred.arrived:
             tracking.stall.blocked = False
         override, pose = self.arbiter.override, tracking.pose
-        if pose is not None and override is not None and override.heading is not None and self._dims == 3:
+        if (
+            pose is not None
+            and override is not None
+            and override.heading is not None
+            and self._tracking.body.traits.flies
+        ):
             tracking.gaze.face(override.heading, pose.heading)  # also during an announced stop
         if tracking.stall.blocked:
             decision.is_moving = False

@@ -92,6 +92,7 @@ def test_robot_whose_scanner_fails_gives_its_task_back():
     assert boards(sim)[0].outcomes[0].robot in ("bot_1", "bot_2")
 
 
+@pytest.mark.source
 def test_verdict_rejects_a_task_that_only_the_log_has_as_done():
     def arrive_at_once(self, *_):
         self.is_there = True
@@ -127,7 +128,7 @@ def failed_holder():
     ("content", "mutant", "problem"),
     [
         (cut_off_holder, "no lease", "task_duplicates"),
-        (cut_off_holder, "no token", "task_duplicates"),
+        pytest.param(cut_off_holder, "no token", "task_duplicates", marks=pytest.mark.source),
         (failed_holder, "no expiry", "unfinished"),
     ],
 )

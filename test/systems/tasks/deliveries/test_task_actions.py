@@ -74,6 +74,7 @@ def test_a_load_is_requested_only_after_the_log_has_recorded_it():
 
 
 @pytest.mark.slow
+@pytest.mark.source
 def test_a_robot_that_is_blocked_with_a_load_keeps_its_task():
     sim, worker = loading()
     step_until(sim, lambda: worker.execution.progress == 1)
