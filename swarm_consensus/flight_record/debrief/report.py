@@ -29,6 +29,7 @@ from swarm_consensus.evaluation.report import LAST_SITE, without_script, write_r
 from swarm_consensus.evaluation.series import series_of
 from swarm_consensus.evaluation.sorties import SortieJudge
 from swarm_consensus.evaluation.verdict import Verdict, judge
+from swarm_consensus.flight_record.debrief.pictures import pictures_of_surveys
 from swarm_consensus.flight_record.debrief.sorties import AIRBORNE, RecordedSortie
 from swarm_consensus.flight_record.debrief.tasks import EndingJudge
 from swarm_consensus.flight_record.debrief.track import PositionSource, Provenance, Timeline
@@ -46,6 +47,7 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.public import SYSTEM as OPERATORS
 from swarm_consensus.systems.site_updates.public import read_site, site_of, with_site
 from swarm_consensus.systems.tasks.public import SYSTEM as TASKS
+from swarm_consensus.systems.tasks.public import PictureJudge
 
 LABEL = "the robots' own estimates"
 _CAVEAT = (
@@ -336,9 +338,17 @@ class _Debrief:
                 monitor.observe(position[None])
                 if record.tick % CHECKPOINT_TICKS == CHECKPOINT_TICKS - 1:
                     checkpoints.write(self._verdict(complete=False), self._series())
+            self._add_other_pictures()
             recorder.write(folder)
             checkpoints.write(self._verdict(complete=True), self._series())
             finish(folder, rate)
+
+    def _add_other_pictures(self) -> None:
+        rows = {name: row for row, name in enumerate(self._monitor.names)}
+        for each in self._monitor.judges:
+            if isinstance(each, PictureJudge):
+                found = pictures_of_surveys(self._sortie)
+                each.complete((rows[robot], picture) for robot, picture in found if robot in rows)
 
     def _series(self) -> dict[str, Any]:
         series: dict[str, Any] = series_of(self._monitor, ())

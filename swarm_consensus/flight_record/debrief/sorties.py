@@ -41,6 +41,7 @@ class RecordedSortie:
     first: int  # tick
     last: int
     has_motion: bool
+    history: tuple[RecordSpan, ...] = ()  # all records of the swarm on the same clock, also of other days
 
     @property
     def rate(self) -> int:
@@ -194,16 +195,16 @@ def _by_clock(records: Sequence[RecordSpan]) -> Iterator[list[RecordSpan]]:
 
 def _sorties(records: Sequence[RecordSpan]) -> Iterator[RecordedSortie]:
     rate = records[0].session.header.rate
-    pause, margin = PAUSE_S * rate, MARGIN_S * rate
+    pause, margin, history = PAUSE_S * rate, MARGIN_S * rate, tuple(records)
     for first, last in _joined([(each.first, each.last) for each in records], pause):
         within = tuple(each for each in records if first <= each.first <= last)
         motion = _joined([interval for each in within for interval in each.motion], pause)
         if not motion:
-            yield RecordedSortie(within, first, last, has_motion=False)
+            yield RecordedSortie(within, first, last, False, history)
         for begin, end in motion:
             # the margin ends when the first robot is switched off, so that the end is evaluated with all of them
             ends = [each.last for each in within if each.last >= end]
-            yield RecordedSortie(within, max(first, begin - margin), min(end + margin, *ends), has_motion=True)
+            yield RecordedSortie(within, max(first, begin - margin), min(end + margin, *ends), True, history)
 
 
 def _joined(intervals: Iterable[Interval], pause: int) -> list[Interval]:

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.tasks.model.events import TaskEvent, read_event
     from swarm_consensus.systems.tasks.model.parts import OpenTask, Part, TaskDetails, TaskOutcome
     from swarm_consensus.systems.tasks.model.schema import TaskSpec
-    from swarm_consensus.systems.tasks.model.status import TaskStatus
+    from swarm_consensus.systems.tasks.model.status import Picture, TaskStatus
     from swarm_consensus.systems.tasks.model.task import NAME, StoredTask, content_of
     from swarm_consensus.systems.tasks.model.task_data import as_written, read_data, read_submission
     from swarm_consensus.systems.tasks.model.texts import at

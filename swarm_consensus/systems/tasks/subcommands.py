@@ -7,15 +7,22 @@ from argparse import Namespace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from swarm_consensus.errors import InputError
+
 if TYPE_CHECKING:
     from swarm_consensus.robot.plugins.command_line import CommandLine
 
 
 def add_subcommands(commands: CommandLine) -> None:
-    parser = commands.add("geotag", "match a drone's image files to the pictures of a run", _geotag)
+    parser = commands.add("geotag", "match drones' image files to the pictures of a run", _geotag)
     parser.add_argument("run", type=Path, metavar="DIR", help="run folder with pictures.csv; gets the folder images")
-    parser.add_argument("robot", metavar="ROBOT", help="the drone that has taken the images")
-    parser.add_argument("images", type=Path, metavar="IMAGES", help="folder with its JPEG files, which stay unchanged")
+    parser.add_argument("robot", metavar="ROBOT", nargs="?", help="the drone that has taken the images (default: all)")
+    parser.add_argument(
+        "images",
+        type=Path,
+        metavar="IMAGES",
+        help="folder with its JPEG files, or with a folder named after each drone",
+    )
     parser.add_argument(
         "--known",
         action="append",
@@ -26,7 +33,13 @@ def add_subcommands(commands: CommandLine) -> None:
 
 
 def _geotag(args: Namespace) -> int:
-    from swarm_consensus.systems.tasks.surveys.geotagging.geotag import geotag
+    from swarm_consensus.systems.tasks.surveys.geotagging.geotag import geotag, geotag_all
 
+    if args.robot is None:
+        report, problems = geotag_all(args.run, args.images, args.known)
+        sys.stdout.write(report)
+        if problems:
+            raise InputError(problems)
+        return 0
     sys.stdout.write(f"{geotag(args.run, args.robot, args.images, args.known)}\n")
     return 0

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -24,7 +24,7 @@ _IN_THE_AIR = (LifeState.IN_SWARM, LifeState.RETURNING, LifeState.PILOT, LifeSta
 @dataclass(slots=True)
 class _Survey:
     grid: OverlapGrid
-    taken: list[tuple[int, float, float, float]] = field(default_factory=list)  # robot, x, y and heading
+    taken: list[tuple[int, Picture]] = field(default_factory=list)  # each with its robot
     without: frozenset[int] = frozenset()  # the robots whose pictures `grid` lacks
 
 
@@ -60,6 +60,13 @@ class PictureJudge(Judge):
                     self._add(robot, picture)
         self._lost = frozenset([robot for robot in self._in_the_air if statuses[robot] is None])
 
+    def complete(self, pictures: Iterable[tuple[int, Picture]]) -> None:
+        """Add the pictures of its surveys that it lacks, each with its robot. Without a survey, it reads none."""
+        known = {(robot, each.time_s) for survey in self._surveys.values() for robot, each in survey.taken}
+        for robot, picture in pictures if self._surveys else ():
+            if picture.task in self._surveys and (robot, picture.time_s) not in known:
+                self._add(robot, picture)
+
     def _note_survey(self, report: TaskStatus) -> None:
         task = report.task
         if task is not None and task.area is not None and task.area.trigger_cm and task.name not in self._tasks:
@@ -74,7 +81,7 @@ class PictureJudge(Judge):
             (task, robot, picture.number, picture.time_s, picture.x, picture.y, picture.z, picture.heading)
         )
         if (survey := self._surveys.get(picture.task)) is not None:
-            survey.taken.append((robot, picture.x, picture.y, picture.heading))
+            survey.taken.append((robot, picture))
             if robot not in survey.without:
                 survey.grid.add(picture.x, picture.y, picture.heading)
 
@@ -83,7 +90,7 @@ class PictureJudge(Judge):
             if survey.without != self._lost:
                 survey.without = self._lost
                 survey.grid.replace(
-                    [(x, y, heading) for robot, x, y, heading in survey.taken if robot not in self._lost]
+                    [(each.x, each.y, each.heading) for robot, each in survey.taken if robot not in self._lost]
                 )
             yield name, survey
 

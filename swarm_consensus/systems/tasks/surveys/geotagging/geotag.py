@@ -37,6 +37,7 @@ _REASONS = {
     LeftOut.AMBIGUOUS_PAIR: "the time fits several pictures, or none well",
     LeftOut.NO_PICTURE: "no picture at that time",
 }
+_REWRITE = "`swarm report {}` writes it for a survey"
 _SETTLE = "if you know the picture of one of its images, add --known FILE=N"
 
 
@@ -71,14 +72,40 @@ def geotag(run: Path, robot: str, folder: Path, known: Sequence[str] = ()) -> st
     return "\n".join([f"{len(pictures)} images are in {run / IMAGES}{how}; {rest}", *details])
 
 
-def _picture_times(run: Path, robot: str) -> Array:
-    path = run / TABLE
-    repair = f"`swarm report {run}` writes it for a survey"
+def geotag_all(run: Path, folder: Path, known: Sequence[str] = ()) -> tuple[str, list[str]]:
+    """Call `geotag` for each drone of a run, whose images are in the subfolder with its name.
+
+    Each of `known` is ``ROBOT/FILE=N``. Returns the report, and the problems of the drones that are left out.
+    """
+    robots = sorted({robot for robot, _ in _rows(run)})
+    if not any((folder / robot).is_dir() for robot in robots):
+        expected = printable(", ".join(robots)) or "it has no pictures"
+        repair = "copy each drone's cards into a folder with its name there, or name the drone before the folder"
+        raise InputError([f"{folder}: has no folder of a drone of {run} ({expected}); {repair}"])
+    for text in known:
+        if text.partition("/")[0] not in robots:
+            raise InputError([f"--known is {text!r}, must begin with a drone's folder, as in {robots[0]}/FILE=N"])
+    report, problems = "", list[str]()
+    for robot in robots:
+        stated = [text.removeprefix(f"{robot}/") for text in known if text.startswith(f"{robot}/")]
+        try:
+            report += f"{printable(robot)}: {geotag(run, robot, folder / robot, stated)}\n"
+        except InputError as error:
+            problems += error.problems
+    return report, problems
+
+
+def _rows(run: Path) -> list[tuple[str, float]]:
+    """Return the robot and the time, s, of each picture of a run."""
     try:
-        with path.open(encoding="utf-8-sig", newline="") as stream:
-            rows = [(row["robot"], float(row["time_s"])) for row in csv.DictReader(stream)]
+        with (run / TABLE).open(encoding="utf-8-sig", newline="") as stream:
+            return [(row["robot"], float(row["time_s"])) for row in csv.DictReader(stream)]
     except (OSError, ValueError, KeyError, TypeError, csv.Error):
-        raise InputError([f"{path}: is missing or was changed; {repair}"]) from None
+        raise InputError([f"{run / TABLE}: is missing or was changed; {_REWRITE.format(run)}"]) from None
+
+
+def _picture_times(run: Path, robot: str) -> Array:
+    path, rows, repair = run / TABLE, _rows(run), _REWRITE.format(run)
     times = [time for name, time in rows if name == robot]
     if not times:
         raise InputError([f"{path}: has no pictures of {robot!r}{nearest(robot, sorted({name for name, _ in rows}))}"])
