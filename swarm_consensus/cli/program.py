@@ -200,6 +200,7 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         "--lane-width", dest="lane_width_m", type=metres, metavar="M", help="greatest width of a lane, m (default: 3)"
     )
     parser.add_argument("--swath", type=metres, metavar="M", help="survey the map's polygons in lanes of this width, m")
+    parser.add_argument("--corridor", type=metres, metavar="M", help="survey the map's lines as corridors this wide, m")
     parser.add_argument("--out", metavar="FILE", help="write the world to this file instead of printing it")
     parser.set_defaults(command=_import)
 
@@ -414,7 +415,9 @@ def _import(args: argparse.Namespace) -> int:
         keys = {name: value for name in names.split() if (value := getattr(args, name)) is not None}
         if pairs := args.reference_points:
             keys["reference_points_m"] = {"rmf": [each[:2] for each in pairs], "robot": [each[2:] for each in pairs]}
-        text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out, args.swath, **keys)
+        text, notes = imported(
+            Path(args.map), args.tolerance, origin, inside, masks, out, args.swath, args.corridor, **keys
+        )
         parse(text, args.map)
     sys.stderr.writelines(f"swarm: {'warning' if isinstance(note, MapWarning) else 'note'}: {note}\n" for note in notes)
     if out is None:

@@ -18,7 +18,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.maps.corridors import corridor
-from swarm_consensus.scenario.maps.features import Feature, Features, Role
+from swarm_consensus.scenario.maps.features import Degrees, Feature, Features, Role
 from swarm_consensus.scenario.maps.outlines import (
     Barrier,
     FieldOutline,
@@ -31,6 +31,7 @@ from swarm_consensus.scenario.maps.outlines import (
     shrunk,
 )
 from swarm_consensus.scenario.maps.plan_terrain import coverage_problems, tight_fence
+from swarm_consensus.scenario.maps.survey_lines import is_plain_line, walked_area
 from swarm_consensus.scenario.maps.surveys import margin_for
 from swarm_consensus.scenario.syntax.degrees import FARTHEST, InMetres
 from swarm_consensus.scenario.syntax.form import problems, spell
@@ -120,12 +121,22 @@ def _world_origin(features: Features, given: Origin | None, flies: bool) -> Orig
 
 
 def _local_shapes(features: Features, origin: GeoPlace | None, swath: float | None) -> list[_Shape]:
-    """Return the shapes in m. With a `swath`, those of a file that is only an outline may be fields."""
+    """Return the shapes in m. With a `swath`, the outline of a file may be a field, and so may a closed line."""
     shapes = [
         _Shape(each.role, _local(each, origin, features.path), each.height, each if each.role == "survey" else None)
         for each in features.shapes
     ]
-    return [shape._replace(role="area") for shape in shapes] if swath and features.is_outline else shapes
+    if swath and features.is_outline:
+        return [shape._replace(role="area") for shape in shapes]
+    if swath and all(shape.role not in ("area", "survey") for shape in shapes):
+        for index, each in enumerate(features.shapes):
+            if is_plain_line(each) and (area := walked_area(_in_world(each.rings[0], origin))) is not None:
+                shapes[index] = _Shape("area", area)
+    return shapes
+
+
+def _in_world(ring: Sequence[Degrees], origin: GeoPlace | None) -> list[tuple[float, float]]:
+    return [from_origin(origin, *at) if origin else (at[1], at[0]) for at in ring]
 
 
 def _marks(features: Features, inside: Place | None, origin: GeoPlace | None, shapes: Sequence[_Shape]) -> _Marks:
@@ -146,7 +157,8 @@ def _with_surveys(
         shapes = _with_fields(shapes, swath, path, notes)
     fields = [_field(shape, origin, path, notes) for shape in shapes if shape.role == "survey"]
     if swath and not fields:
-        raise InputError([f"--swath {swath:g}: {path} has no survey, and no polygon that is not a zone or a building"])
+        what, repair = "polygon that is not a zone or a building", "close a boundary's line, or pass --corridor WIDTH"
+        raise InputError([f"--swath {swath:g}: {path} has no survey, and no {what}; {repair}"])
     others = [shape for shape in shapes if shape.role != "survey"]
     return [*others, *(_Shape("survey", field.shape) for field in fields)], fields
 
@@ -169,10 +181,10 @@ def _site(
 
 def _field(shape: _Shape, origin: GeoPlace | None, path: Path, notes: list[str]) -> FieldOutline:
     """Return the area of a survey, with the settings and the ground that its plan gives."""
-    if shape.planned is None or origin is None:
+    if shape.planned is None:
         return FieldOutline(_sound(shape.area, path), {})
     settings = dict(shape.planned.settings)
-    ground = [(*from_origin(origin, latitude, longitude), z) for latitude, longitude, z in shape.planned.ground]
+    ground = [(*_in_world([(north, east)], origin)[0], z) for north, east, z in shape.planned.ground]
     if "width_m" in settings:
         return corridor(shape.area, settings, notes)._replace(ground=ground)
     return FieldOutline(_sound(shape.area, path), settings, ground=ground)
@@ -199,7 +211,7 @@ def _local(feature: Feature, origin: GeoPlace | None, path: Path) -> shapely.Geo
             where = f"{list(corner)}, {away:.0f} km from the origin [{origin.latitude}, {origin.longitude}]"
             message = f"must be within {FARTHEST:g} km; cut the map to your site, or correct --origin LAT LON"
             raise InputError([f"{path}: a corner is at {where}, {message}"])
-    outer, *holes = ([from_origin(origin, *at) if origin else at[::-1] for at in ring] for ring in feature.rings)
+    outer, *holes = (_in_world(ring, origin) for ring in feature.rings)
     if feature.radius:
         radius = feature.radius / (1.0 if feature.role == "inclusion" else math.cos(math.pi / (4 * _ROUND)))
         return shapely.Point(outer[0]).buffer(radius, quad_segs=_ROUND)

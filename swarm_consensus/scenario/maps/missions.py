@@ -111,7 +111,6 @@ def _add_survey(item: dict[str, Any], name: str, speed: dict[str, Any], into: Fe
         settings = {key: round(value, 4) for key, value in spacing_of(settings | optics).items()} | settings | optics
     into.ignored["cameras of surveys without an altitude"] += bool(optics and not altitude)
     into.ignored["cameras of surveys in the format of version 2 or 3"] += "camera" in item
-    into.ignored["second passes at 90 degrees"] += bool(style.get("Refly90Degrees") or item.get("refly90Degrees"))
     into.ignored["hovering for pictures"] += bool(style.get("HoverAndCapture") or item.get("hoverAndCapture"))
     if not is_corridor:
         into.add("survey", [listed(item.get("polygon"))])
@@ -122,6 +121,18 @@ def _add_survey(item: dict[str, Any], name: str, speed: dict[str, Any], into: Fe
         into.add("survey", [item["polyline"]], line=True)
         settings = {"width_m": item["CorridorWidth"], **settings}
     into.shapes[-1] = into.shapes[-1]._replace(settings=settings | speed, ground=ground)
+    if not is_corridor and (style.get("Refly90Degrees") or item.get("refly90Degrees")):
+        _add_second_pass(into)
+
+
+def _add_second_pass(into: Features) -> None:
+    """Repeat the last survey with its lanes at a right angle. A plan without an angle has them from north to south."""
+    first = into.shapes[-1]
+    angle = first.settings.get("angle_rad", round(0.5 * math.pi, 4))
+    into.shapes[-1] = first._replace(settings={**first.settings, "angle_rad": angle})
+    into.add("survey", [[list(corner) for corner in first.rings[0]]])
+    across = round((angle + 0.5 * math.pi) % math.pi, 4)
+    into.shapes[-1] = first._replace(settings={**first.settings, "angle_rad": across})
 
 
 def _corridor_problem(item: dict[str, Any], features: Features) -> str:

@@ -44,6 +44,7 @@ from swarm_consensus.scenario.maps.outlines import (
     without_holes,
 )
 from swarm_consensus.scenario.maps.route_graphs import add_route_graph
+from swarm_consensus.scenario.maps.survey_lines import make_corridors
 from swarm_consensus.scenario.maps.traffic import MapTraffic
 from swarm_consensus.scenario.maps.traffic_sections import traffic_sections
 from swarm_consensus.scenario.maps.usable_places import with_usable_places
@@ -69,6 +70,7 @@ def imported(
     keep_out: Sequence[Path] = (),
     out: Path | None = None,
     swath: float | None = None,
+    corridor: float | None = None,
     **keys: Any,
 ) -> tuple[str, tuple[str, ...]]:
     """Return the text of a world file for a map, and notes on all that the import left out or had to assume.
@@ -89,6 +91,8 @@ def imported(
         Where the world file will be saved. A Nav2 map in or below its folder is recorded by a relative path.
     swath
         Makes survey tasks of the map's polygons, with lanes of this width, m. It replaces the spacing of a plan.
+    corridor
+        Makes survey tasks of the map's lines, as corridors of this width, m.
     **keys
         Further keys of a world's section ``map``, such as ``speed_mask``, ``building`` and ``level``.
 
@@ -104,7 +108,7 @@ def imported(
         raise InputError(f"{_option(key)} {rest}" for key, _, rest in found)
     spec = msgspec.convert({"file": str(path), **keys}, MapFile)
     spec = msgspec.structs.replace(spec, inside_m=inside, tolerance_m=tolerance, keep_out=[*map(str, keep_out)])
-    site, traffic = _site(spec, origin, swath, is_import=True)
+    site, traffic = _site(spec, origin, swath, is_import=True, corridor=corridor)
     if site.unflyable:
         raise InputError(f"{path}: {problem}" for problem in site.unflyable[:PROBLEMS])
     bounds, obstacles = _geometry(site, path)
@@ -233,20 +237,28 @@ def origin_at(latitude: float, longitude: float) -> Origin:
 
 
 def _site(
-    spec: MapFile, origin: Origin | None, swath: float | None, bounds: Any = None, *, is_import: bool = False
+    spec: MapFile,
+    origin: Origin | None,
+    swath: float | None,
+    bounds: Any = None,
+    *,
+    is_import: bool = False,
+    corridor: float | None = None,
 ) -> tuple[Outline, MapTraffic]:
     path, traffic = Path(spec.file), MapTraffic()
     content = read_map(path)
     _check_keys(spec, content)
     if isinstance(content, Features):
+        if corridor:
+            make_corridors(content, corridor)
         site = geographic(content, spec.tolerance_m, origin, spec.inside_m, swath, bounds, flies=is_import)
         if content.graph is not None and not (spec.route_graph and path.samefile(spec.route_graph)):
             # Places would change the fingerprints of the worlds that have such a map.
             add_route_graph(MapEntry(content.graph, path), traffic, places=is_import)
             repair = "for walls and named nodes, use the Nav2 map, and pass --route-graph"
             site = site._replace(notes=[*site.notes, f"a route graph has no walls; {repair}"])
-    elif is_import and (origin is not None or swath):
-        option = "--swath" if swath else "--origin"
+    elif is_import and (origin is not None or swath or corridor):
+        option = "--swath" if swath else "--corridor" if corridor else "--origin"
         raise InputError([f"{path}: {option} is for maps in degrees, and this is a floor plan in metres"])
     elif isinstance(content, MapEntry):
         site = building_site(content, spec, traffic)

@@ -208,3 +208,53 @@ def test_a_route_graph_is_read_in_metres_and_its_edges_are_no_walls(tmp_path: Pa
     scenario, _ = world(tmp_path, {"type": "FeatureCollection", "crs": crs, "features": features})
     assert shapely.Polygon(scenario.bounds_m).bounds == pytest.approx((-9, -8, 219, 15), abs=0.1)
     assert (scenario.obstacles, scenario.origin, scenario.floor_plan) == ([], None, "")
+
+
+def lines(*drawn: list[list[float]]) -> dict[str, Any]:
+    geometries = [{"type": "LineString", "coordinates": [corner[::-1] for corner in each]} for each in drawn]
+    return {"type": "FeatureCollection", "features": [{"type": "Feature", "geometry": each} for each in geometries]}
+
+
+@pytest.mark.parametrize(
+    "end",
+    [[FIELD[0]], [[52.00005, 4.0]], [[51.99998, 4.00002], [52.00002, 4.00004]]],
+    ids=["closed", "short of its start", "beyond its start"],
+)
+def test_a_walked_boundary_is_a_field(tmp_path: Path, end: list[list[float]]) -> None:
+    scenario, _ = world(tmp_path, lines([*FIELD, *end]), 10)
+    assert shapely.Polygon(scenario.tasks[0].survey.polygon_m).area == pytest.approx(AREA, rel=0.02)
+    assert not scenario.obstacles
+
+
+def test_a_closed_line_beside_a_field_stays_a_wall(tmp_path: Path) -> None:
+    drawn = lines([*POND, POND[0]])
+    drawn["features"].append(polygon(FIELD))
+    scenario, _ = world(tmp_path, drawn, 10)
+    assert len(scenario.tasks) == 1
+    assert scenario.obstacles
+
+
+def test_an_open_line_is_a_corridor_only_on_request(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = str(saved(tmp_path, lines(FIELD[:3])))
+    assert main(["import", path, "--swath", "10"]) == 2
+    assert "pass --corridor WIDTH" in capsys.readouterr().err
+    assert main(["import", path, "--swath", "10", "--corridor", "30"]) == 0
+    survey = parse(capsys.readouterr().out, "site").tasks[0].survey
+    assert (survey.width_m, survey.swath_m) == (30, 10)
+    assert shapely.LineString(survey.axis_m).length == pytest.approx(68.7 + 111.3, abs=0.2)
+
+
+@pytest.mark.parametrize(
+    ("drawn", "said"), [(lines([*FIELD, FIELD[0]]), "touches itself"), (polygon(FIELD), "no line")]
+)
+def test_what_cannot_be_a_corridor_is_refused(tmp_path: Path, drawn: dict[str, Any], said: str) -> None:
+    with pytest.raises(InputError, match=said):
+        imported(saved(tmp_path, drawn), 0.1, corridor=30)
+
+
+def test_a_crosshatch_becomes_a_second_survey_at_a_right_angle(tmp_path: Path) -> None:
+    item = version_5()
+    item["TransectStyleComplexItem"]["Refly90Degrees"] = True
+    first, second = (task.survey for task in world(tmp_path, plan(item))[0].tasks)
+    assert (first.polygon_m, first.swath_m, first.trigger_m) == (second.polygon_m, second.swath_m, second.trigger_m)
+    assert [first.angle_rad, second.angle_rad] == pytest.approx([math.radians(60), math.radians(150)], abs=1e-3)
