@@ -31,7 +31,7 @@ from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.models import scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot, separation, start_gap
 from swarm_consensus.scenario.terrain import levelled, terrain_of
-from swarm_consensus.scenario.world import stop_of
+from swarm_consensus.scenario.world import roof_of, stop_of
 from swarm_consensus.simulation.physics.world import Contact
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array, length
@@ -254,7 +254,7 @@ class AssumptionJudge(Judge):
         polygon = shapely.Polygon(obstacle.polygon_m)
         for robot, (placed, (x, y, z)) in enumerate(zip(self._robots, record.truth.position.tolist(), strict=True)):
             model = placed.model
-            if not model.scanners or z - model.radius >= obstacle.height_m:
+            if not model.scanners or z - model.radius >= roof_of(obstacle):
                 continue
             distance, least = polygon.distance(shapely.Point(x, y)), start_gap(model)
             heading = heading_of(record.truth.orientation[robot])

@@ -19,6 +19,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
+from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.simulation.rays import Fan, Outlines
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
@@ -54,7 +55,7 @@ class Exploration(_SeenArea):
         self._sight = scenario.mission.sight_m or SIGHT
         super().__init__(scenario, free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, SAMPLES))
         solid = [each for each in scenario.obstacles if not each.keep_out]
-        self._walls = [(each.height_m, shapely.Polygon(each.polygon_m)) for each in solid]
+        self._walls = [(roof_of(each), shapely.Polygon(each.polygon_m)) for each in solid]
         self._tall: dict[int, shapely.Geometry] = {}  # union of the walls taller than a robot, by their number
 
     def look(self, record: TickRecord) -> None:

@@ -15,7 +15,7 @@ from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.terrain import band_of
-from swarm_consensus.scenario.world import is_present, is_temporary
+from swarm_consensus.scenario.world import is_present, is_temporary, roof_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
@@ -71,9 +71,9 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
 def ground_of(scenario: Scenario) -> list[DrawnShape]:
     """Return the geofence, walls, docks and zones for RViz and Foxglove."""
     known = [each for each in scenario.obstacles if each.known]
-    walls = [(_corners(each), 0.01 if each.keep_out else each.height_m) for each in known]  # zones are flat
+    walls = [(_corners(each), 0.01 if each.keep_out else roof_of(each)) for each in known]  # zones are flat
     others = [
-        unmapped(number, _corners(each), each.height_m)
+        unmapped(number, _corners(each), roof_of(each))
         for number, each in enumerate(scenario.obstacles)
         if not each.known and not is_temporary(each)
     ]
@@ -108,7 +108,7 @@ class MovingScenery:
     def at(self, time: float) -> list[DrawnShape]:
         """Return the shapes for RViz and Foxglove at a time, s."""
         found = [
-            unmapped(n, _corners(each), each.height_m, present=is_present(each, time)) for n, each in self._obstacles
+            unmapped(n, _corners(each), roof_of(each), present=is_present(each, time)) for n, each in self._obstacles
         ]
         if self.crowd is not None:
             found.append(pedestrians(self.crowd.at(time), float(self.crowd.radius.mean())))

@@ -143,6 +143,7 @@ class Monitor:
         self._robots = robots
         self._keep_to(scenario)
         self._terrain, self._take_off = terrain_of(scenario), TakeOff(count, scenario.altitude_m[0])
+        self._starts_high = np.ones(count, dtype=bool)  # above the ceiling of the terrain ever since its start
         self._may_land: frozenset[int] = frozenset()
         self._groups = LinkedGroups(scenario, self.names) if control.starts == "anywhere" else None
         self._leaving: frozenset[int] = frozenset()
@@ -431,6 +432,11 @@ class Monitor:
         within[..., 2] |= self._take_off.rising(above[..., 2])
         for robot in self._may_land:
             within[:, robot, 2] = path[:, robot, 2] <= self._high[robot, 2]
+        if self._terrain is not None:
+            is_high = above[..., 2] > self._terrain.ceiling
+            starts_high = np.logical_and.accumulate(is_high) & self._starts_high
+            self._starts_high = starts_high[-1]
+            within[..., 2] &= starts_high | ~is_high
         if self._is_box and within.all() and self._closed.is_empty:
             return
         out = self.alive & ~within.all(axis=-1)

@@ -1,4 +1,4 @@
-"""Measures how near the drones come to uneven ground in flight."""
+"""Measures the least and the greatest height of the drones above uneven ground in flight."""
 
 from __future__ import annotations
 
@@ -21,18 +21,22 @@ class TerrainJudge(Judge):
 
     def __init__(self, terrain: Terrain, robots: Sequence[PlacedRobot]) -> None:
         self._terrain = terrain
+        self._is_alive = np.zeros(len(robots), dtype=bool)
         self._may_fly = np.zeros(len(robots), dtype=bool)
         self._flies = np.zeros(len(robots), dtype=bool)
         self._least = math.inf  # m
+        self._greatest = -math.inf
 
     def look(self, record: TickRecord) -> None:
-        self._may_fly = record.alive.copy()
+        self._is_alive, self._may_fly = record.alive.copy(), record.alive.copy()
         self._may_fly[sorted(record.may_land)] = False
 
     def observe(self, path: Array, time: float) -> None:
-        heights = levelled(self._terrain, path)[..., 2].min(axis=0)
-        self._flies = self._may_fly & (self._flies | (heights >= self._terrain.clearance))
-        self._least = min(self._least, float(heights[self._flies].min(initial=math.inf)))
+        heights = levelled(self._terrain, path)[..., 2]
+        self._flies = self._may_fly & (self._flies | (heights.min(axis=0) >= self._terrain.clearance))
+        self._least = min(self._least, float(heights[:, self._flies].min(initial=math.inf)))
+        self._greatest = max(self._greatest, float(heights[:, self._is_alive].max(initial=-math.inf)))
 
     def metrics(self) -> dict[str, Any]:
-        return {"above_ground_min_m": round(self._least, 3) if math.isfinite(self._least) else None}
+        heights = {"above_ground_min_m": self._least, "above_ground_max_m": self._greatest}
+        return {name: round(height, 3) if math.isfinite(height) else None for name, height in heights.items()}

@@ -15,6 +15,7 @@ from swarm_consensus.safety.body.shape import HEADING_ERROR
 from swarm_consensus.safety.vehicle import LIFT, VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.simulation.record import TickRecord
 
 _SPARE_M_S = 0.1  # by which a speed may exceed its bound: the drive of a physics engine ripples
@@ -56,7 +57,7 @@ class VehicleAssumptions:
         self._headings = {
             index: deque[float](maxlen=_HEADING_TICKS) for index, robot in enumerate(robots) if robot.model.footprint
         }
-        self._roofs = [(shapely.Polygon(each.polygon_m), each.height_m) for each in scenario.obstacles]
+        self._roofs = [(shapely.Polygon(each.polygon_m), roof_of(each)) for each in scenario.obstacles]
         self._gated = [zone for zone in scenario.zones if zone.door or zone.capacity]
         self._frees = [each for each in scenario.commands if each.order == "free"]
 

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from importlib import import_module
-from typing import Any
+from typing import Any, Final
 
 from swarm_consensus.safety.vehicle import LEASH, LIFT, VehicleModel
+
+CLIMB: Final = 2.3  # m/s, a little below the default limits of ArduPilot and PX4
+SINK: Final = 1.3
+SINKING: Final = 0.3  # share of its speed at which a multirotor lands
 
 VEHICLES = {
     "multirotor": VehicleModel(
@@ -28,6 +32,11 @@ def takeoff_altitude(model: VehicleModel, floor: float, start: float) -> float:
     `floor` is the lower end of the altitude band, and `start` the robot's start altitude in the world file, m.
     """
     return min(start, max(floor + model.headroom, model.height + LIFT))
+
+
+def barometer_error(height: float) -> float:
+    """Return a barometer's error bound at a height above the pad, m, in air 20 K off the standard temperature."""
+    return 0.15 + 0.07 * abs(height)
 
 
 def __getattr__(name: str) -> Any:

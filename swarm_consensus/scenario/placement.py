@@ -22,7 +22,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import computer_names, is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.terrain import band_of
-from swarm_consensus.scenario.world import is_temporary, top_of
+from swarm_consensus.scenario.world import is_temporary, roof_of, top_of
 from swarm_consensus.utilities.arrays import Array
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
@@ -225,7 +225,7 @@ def prisms(scenario: Scenario, *, known_only: bool = True) -> list[Prism]:
 def solids(scenario: Scenario, *, known_only: bool = False) -> list[Prism]:
     """Return the obstacles that physically exist throughout the run, with their physical heights."""
     found = [each for each in scenario.obstacles if not each.keep_out and (each.known or not known_only)]
-    return [_prism(obstacle.polygon_m, obstacle.height_m) for obstacle in found if not is_temporary(obstacle)]
+    return [_prism(obstacle.polygon_m, roof_of(obstacle)) for obstacle in found if not is_temporary(obstacle)]
 
 
 def _prism(corners: list[list[float]], height: float) -> Prism:

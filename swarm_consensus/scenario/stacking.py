@@ -12,6 +12,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import separation
 from swarm_consensus.scenario.roster import goal_named, names_of
+from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
 
 _LEVEL = 0.05  # m, difference in altitude up to which two places are side by side
@@ -32,7 +33,8 @@ def stacking_problems(scenario: Scenario) -> Iterator[str]:
 def stacking_notes(scenario: Scenario) -> Iterator[str]:
     if not any(map(_lands, models_of(scenario))):
         return
-    low = [index for index, each in enumerate(scenario.obstacles) if top_of(each) < scenario.altitude_m[1]]
+    highest = band_of(scenario)[1]
+    low = [index for index, each in enumerate(scenario.obstacles) if top_of(each) < highest]
     if low:
         yield (
             f"drones may fly over obstacles[{low[0]}]{f' and {len(low) - 1} more' * (len(low) > 1)}, and land there if "

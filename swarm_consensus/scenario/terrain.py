@@ -5,11 +5,13 @@ from __future__ import annotations
 import math
 
 import numpy as np
+from msgspec.structs import replace
 
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.world import Obstacle, top_of
 from swarm_consensus.utilities.arrays import Array
 
 _ROUNDING = 1e-9  # m, so that a body that rests on the ground is not above its resting height
@@ -22,15 +24,37 @@ def terrain_of(scenario: Scenario) -> Terrain | None:
         return None
     assert not isinstance(grid, str), "reading a world replaces the file by its grid"
     rows = tuple(map(tuple, grid.heights_m))
-    return Terrain(*grid.south_west_m, grid.cell_m, rows, grid.error_m, scenario.altitude_m[0])
+    return Terrain(*grid.south_west_m, grid.cell_m, rows, grid.error_m, *scenario.altitude_m)
 
 
 def band_of(scenario: Scenario) -> tuple[float, float]:
-    """Return the altitude band in the world frame, m: ``altitude_m`` above the lowest and above the highest ground."""
+    """Return all altitudes at which a drone may be somewhere, m: from the lowest floor to the highest ceiling."""
     terrain, (low, high) = terrain_of(scenario), scenario.altitude_m
     if terrain is None:
         return low, high
     return min(map(min, terrain.rows)) + low, max(map(max, terrain.rows)) + terrain.error + high
+
+
+def is_overflown(obstacle: Obstacle) -> bool:
+    """Return whether drones know an obstacle, and may fly over it."""
+    return obstacle.known and math.isfinite(top_of(obstacle))
+
+
+def relief_under(terrain: Terrain, obstacle: Obstacle) -> tuple[float, float]:
+    """Return the lowest and the highest altitude of the grid in an obstacle's bounding box, m."""
+    xs, ys = ([corner[axis] for corner in obstacle.polygon_m if corner[1:]] or [0.0] for axis in (0, 1))
+    return terrain.relief(min(xs), min(ys), max(xs), max(ys))
+
+
+def with_bases(scenario: Scenario, terrain: Terrain) -> Scenario:
+    """Give the obstacles that drones may fly over their default ``base_m``: the highest ground under them."""
+
+    def based(obstacle: Obstacle) -> Obstacle:
+        if obstacle.base_m is not None or not is_overflown(obstacle):
+            return obstacle
+        return replace(obstacle, base_m=math.ceil(100.0 * (relief_under(terrain, obstacle)[1] + terrain.error)) / 100.0)
+
+    return replace(scenario, obstacles=list(map(based, scenario.obstacles)))
 
 
 def takeoff_height(scenario: Scenario, model: VehicleModel, start: float) -> float:

@@ -42,6 +42,8 @@ class Obstacle(Strict, frozen=True):
     known: bool = True  # false: it is simulated but not on the robots' map, so only a scanner detects it
     from_s: NotNegative = 0.0  # when an unknown obstacle is put down, even if a robot is in the way
     until_s: Positive | None = None  # when an unknown obstacle is taken away; default: never
+    # with `terrain`: z from which `height_m` counts; default: the highest ground below if drones may fly over it, or 0
+    base_m: Number | None = None
 
     uncompared = "known from_s until_s"
 
@@ -130,9 +132,14 @@ def is_present(obstacle: Obstacle, time: float) -> bool:
     return obstacle.from_s <= time + _ROUNDED < (obstacle.until_s or math.inf)
 
 
+def roof_of(obstacle: Obstacle) -> float:
+    """Return the altitude at which an obstacle physically ends, m."""
+    return (obstacle.base_m or 0.0) + obstacle.height_m
+
+
 def top_of(obstacle: Obstacle) -> float:
     """Return the altitude up to which robots must stay out of an obstacle, m; infinite if none may fly over it."""
-    return obstacle.height_m if obstacle.fly_over and not obstacle.keep_out else math.inf
+    return roof_of(obstacle) if obstacle.fly_over and not obstacle.keep_out else math.inf
 
 
 class Pedestrian(Strict, frozen=True):
@@ -513,7 +520,7 @@ class Scenario(Strict, frozen=True):
     robots: list[Robot]  # robots and groups; 1 to 256 robots in all
     duration_s: Positive  # length of a simulated run
     description: str = ""  # a short summary, which `swarm worlds` shows
-    # lowest and highest altitude of a multirotor's centre; with `terrain`, above the ground and the highest ground
+    # lowest and highest altitude of a multirotor's centre; with `terrain`, both above the ground below it
     altitude_m: tuple[Number, Number] = (0.3, 3.0)
     origin: Origin | None = None  # geodetic position of the point [0, 0], for outdoor flight
     terrain: TerrainGrid | str | None = None  # ground heights: a grid, or a GeoTIFF, which needs `origin`

@@ -27,7 +27,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.models import blank_scan, scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.world import is_present, is_temporary
+from swarm_consensus.scenario.world import is_present, is_temporary, roof_of
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.rays import Fan, Indices, Outlines, Points
@@ -46,7 +46,7 @@ class Scene:
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         solid = [each for each in scenario.obstacles if not each.keep_out]
         self._outlines = Outlines([each.polygon_m for each in solid]) if solid else None
-        self._tops = np.array([each.height_m for each in solid])
+        self._tops = np.array([roof_of(each) for each in solid])
         self._temporary = [(index, each) for index, each in enumerate(solid) if is_temporary(each)]
         self._crowd = Crowd(scenario.pedestrians) if scenario.pedestrians else None
         self._radii = np.array([robot.model.radius for robot in robots])
@@ -68,7 +68,7 @@ class Scene:
             corners = corners_at(footprint, complex(*position[row, :2]), heading_of(truth.orientation[row]))
             self._sides[row] = corners, np.concatenate((corners[1:], corners[:1]))
         for index, each in self._temporary:
-            self._tops[index] = each.height_m if is_present(each, time) else -math.inf
+            self._tops[index] = roof_of(each) if is_present(each, time) else -math.inf
         self._centres, self._altitudes = position[:, 0] + 1j * position[:, 1], position[:, 2]
         if self._crowd is not None:
             self._centres = np.concatenate((self._centres, self._crowd.places(time)))

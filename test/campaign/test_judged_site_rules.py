@@ -90,6 +90,18 @@ def test_only_the_true_rectangle_makes_a_contact() -> None:
     assert "contacts" in passing([0.4, 0.8])
 
 
+def test_drone_that_passes_too_high_over_a_valley_is_found() -> None:
+    """At its altitude of 3 m it is 5 m above the bottom, and must be at most 4 m."""
+    level = world(
+        robots=[{"name": "a", "vehicle": "multirotor", "position_m": [-3, 0, 3], "speed_m_s": 0.6}],
+        mission={"behaviour": "go_to", "goals_m": {"a": [3, 0]}},
+        altitude_m=[0.5, 4],
+    )
+    valley = level | {"terrain": {"south_west_m": [-4, -3], "cell_m": 1, "heights_m": [[0] * 4 + [-2] + [0] * 4] * 7}}
+    assert "inside_fence" not in found_with(valley, valley)
+    assert "inside_fence" in found_with(valley, level)
+
+
 def test_drone_that_passes_too_low_over_a_ridge_is_found() -> None:
     """At its altitude of 2 m it is 0.3 m above the crest, and must be 0.5 m."""
     level = world(

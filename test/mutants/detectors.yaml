@@ -35,6 +35,7 @@ a dock holder resumes after a crash: test/agreement/test_docks.py::test_a_permit
 a dock is given away before its title ends: test/systems/squads/test_parts.py::test_absent_squad_keeps_ownership_for_one_term
 a door closes on its holder: test/systems/zones/test_door_requests.py::test_a_joystick_waits_for_a_slow_door_which_closes_behind_it
 a door is confirmed for ever: test/systems/zones/test_door_requests.py::test_a_robot_stops_in_a_door_that_is_no_longer_reported_open
+a drone above the ceiling flies on: test/safety/test_terrain.py::test_drone_stops_at_a_drop_and_goes_on_once_it_has_descended
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
 a drone below the floor flies on: test/safety/test_terrain.py::test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed
 a drone does not plan around one lost robot: test/systems/tasks/surveys/test_photographing.py::test_drone_with_a_low_battery_flies_home_around_a_lost_one
@@ -355,6 +356,8 @@ snapshot chunks are repeated under congestion: test/agreement/test_raft_rules.py
 teammates count as stationary obstacles: test/safety/test_teammate_rule.py::test_robots_that_drive_at_each_other_come_close_without_touching
 teammates expect no rectangle in a passage: test/safety/test_teammate_rule.py::test_a_rectangle_may_hide_in_a_door_that_its_circle_does_not_fit
 the altitude band has no ceiling: test/safety/test_shield_rules.py::test_a_drone_stays_in_its_altitude_band[1.0-3.0]
+the ceiling ignores the altitude of the tail: test/safety/test_terrain.py::test_tail_that_is_still_high_keeps_the_setpoint_from_leading_it_over_a_drop
+the ceiling is measured from the highest ground: test/safety/test_terrain.py::test_drone_stops_at_a_drop_and_goes_on_once_it_has_descended
 the driver ignores switches: test/vehicles/test_cancelled_orders.py::test_safety_switch_counts_although_the_autopilot_would_arm[SimulatedArduPilot]
 the driver retries after a refusal: test/vehicles/test_cancelled_orders.py::test_repair_does_not_start_the_motors[before the order-refuse-refused-SimulatedArduPilot]
 the ends of a link have more room: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from hills import COPTER, hilly_world
 
-from swarm_consensus import Simulation
+from swarm_consensus import InputError, Simulation
 
 pytestmark = pytest.mark.slow
 LEAST = 2.0  # m, of `hilly_world`
@@ -101,6 +101,58 @@ def test_drone_that_is_cut_off_lands_on_the_slope_below_it():
     x, _, z = states[-1].positions[1]
     assert x > 20
     assert z == pytest.approx(0.2 * x + 0.15, abs=0.01)
+
+
+def test_drone_that_starts_above_its_ceiling_descends_and_follows_it_down_a_slope():
+    mission = {"behaviour": "go_to", "goal_m": [-30, 0, 28]}
+    world = hilly_world(slope, [[-50, -20], [50, 20]], [30, 0, 47], mission=mission)
+    states, verdict = flown(world, lambda state: state.positions[0, 0] < -28)
+    assert not verdict.has_failure, str(verdict)
+    assert verdict.metrics["above_ground_max_m"] == pytest.approx(41, abs=0.1)
+    assert min(state.velocities[0, 2] for state in states[30:]) > -1.5  # the autopilots' default limit
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("autopilot", ["px4", "ardupilot"])
+def test_drone_slows_down_to_keep_lanes_that_are_as_high_as_check_allows(autopilot):
+    area = {"polygon_m": [[0, 0], [90, 0], [90, 36], [0, 36]], "swath_m": 20, "trigger_m": 10, "above_ground_m": 50}
+    work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "field", "survey": area}]}
+    copter = {"kind": "multirotor", "radius_m": 0.36, "speed_m_s": 12, "lag_s": 0.6, "silence_s": 0.6}
+    work |= {"vehicles": {"copter": copter}, "sortie": QUICK | {"autopilot": autopilot}, "duration_s": 300}
+    world = hilly_world(slope, [[-70, -40], [160, 70]], [-40, 9, 17], expect=HOME | {"tasks_done": 1}, **work)
+    with pytest.raises(InputError, match="must be at most") as refusal:
+        Simulation(world)
+    height = area["above_ground_m"] = float(str(refusal.value).partition("must be at most ")[2].split()[0])
+    states, verdict = flown(world, are_landed)
+    assert height > 30.0
+    assert not verdict.has_failure, str(verdict)
+    pictures = {picture for state in states for picture in state.status[0].reports[-1].pictures}
+    assert [each.z - slope(each.x, each.y) for each in pictures] == pytest.approx([height] * 20, rel=0.1)
+
+
+@pytest.mark.release
+def test_drone_flies_home_from_a_hill_below_its_ceiling():
+    area = {"polygon_m": [[170, -5], [200, -5], [200, 5], [170, 5]], "swath_m": 12, "above_ground_m": 28}
+    work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "top", "survey": area}]}
+    world = hilly_world(slope, [[-30, -30], [240, 30]], [0, 0, 60], sortie=QUICK, expect=HOME, duration_s=250, **work)
+    _, verdict = flown(world, are_landed)
+    assert not verdict.has_failure, str(verdict)
+    assert not verdict.breaches
+    assert verdict.metrics["above_ground_max_m"] < 40.0
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("height", [10, 26])
+def test_survey_passes_over_a_hedge_on_a_slope_or_leaves_it_out_and_no_drone_lands_on_it(height):
+    hedge = {"polygon_m": [[38, -5], [42, -5], [42, 10], [38, 10]], "height_m": 14}
+    area = {"polygon_m": [[0, 0], [80, 0], [80, 20], [0, 20]], "swath_m": 12, "above_ground_m": height, "angle_rad": 0}
+    work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "field", "survey": area}]}
+    work |= {"obstacles": [hedge], "sortie": QUICK, "expect": HOME | {"tasks_done": 1}, "duration_s": 250}
+    states, verdict = flown(hilly_world(slope, [[-40, -30], [110, 50]], [-15, 0, 5], **work), are_landed)
+    assert not verdict.has_failure, str(verdict)
+    over = [z for x, y, z in (state.positions[0] for state in states) if 38 < x < 42 and -5 < y < 10]
+    assert all(z > slope(42, 0) + 14 for z in over)
+    assert over or height == 10
 
 
 def test_ground_hit_is_a_contact():

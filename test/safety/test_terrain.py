@@ -1,4 +1,4 @@
-"""S15: whatever is requested, the shield keeps a drone above uneven ground."""
+"""S15: whatever is requested, the shield keeps a drone between its floor and its ceiling over uneven ground."""
 
 from __future__ import annotations
 
@@ -41,6 +41,7 @@ def test_top_is_the_maximum_of_the_surface_over_a_box(seed):
         # this lattice contains the box's corners and the grid's lines
         points = np.stack(np.meshgrid(np.arange(west, east + 0.1, 0.25), np.arange(south, north + 0.1, 0.25)), -1)
         assert terrain.top(west, south, east, north) == pytest.approx(true(points).max() + 0.25)
+        assert terrain.relief(west, south, east, north)[0] == pytest.approx(true(points).min())
         assert terrain.height(west, north) == pytest.approx(true([west, north])[0])
     assert terrain.top(-math.inf, -1e9, 1e9, math.inf) == pytest.approx(rows.max() + 0.25)
     assert terrain.height(-99.0, 99.0) == pytest.approx(rows[-1, 0])
@@ -74,6 +75,53 @@ def test_no_request_takes_any_possible_body_below_the_least_height(seed):
     ground = true(np.clip(points[:, None, :2] + rim, -40, 40)).max(axis=1) + error
     assert (points[:, 2] - model.headroom - extra - higher - ground).min() >= LEAST - 1e-6
     assert travelled > 5.0 * model.speed  # standing still would be safe too
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(2)
+@pytest.mark.parametrize("seed", range(20))
+def test_no_request_takes_any_possible_body_above_the_greatest_height(seed):
+    rng = np.random.default_rng(seed)
+    east, north = rng.uniform(-0.2, 0.2, 2).tolist()
+    terrain = grid(lambda x, y: east * x + north * y + float(rng.uniform(-2.0, 2.0)), BOUNDS, 5.0)
+    own = lone(terrain, (0, 0, 15))
+    model, true = own.config.vehicle, surface(terrain["heights_m"], -40, -40, 5.0)
+    extra, wider, higher = rng.uniform(0.0, 1.0, 3) * (seed % 2)
+    own.shield.filter.widen(extra, wider, higher)
+    corners = np.array([(-1, -1), (-1, 1), (1, -1), (1, 1)]) * (model.reach + model.localisation[0] + extra + wider)
+    ends, travelled = [], 0.0
+    for _ in range(40):
+        velocity = (*(20.0 * rng.normal(size=2)).tolist(), float(rng.choice([30.0, 3.0, 0.0, -10.0])))
+        for _ in range(rng.integers(1, 21)):
+            travelled += own.run(1, velocity)
+            head = np.array(own.shield.setpoint)
+            ends += [(own.shield.tail, head + time * np.array(own.shield.velocity)) for time in (0, model.silence)]
+    points = np.linspace(*np.swapaxes(ends, 0, 1), 8).reshape(-1, 3)
+    ground = true(np.clip(points[:, None, :2] + corners, -40, 40)).min(axis=1)
+    assert 25.0 < (points[:, 2] + model.headroom + extra + higher - ground).max() <= 30.0 + 1e-6
+    assert travelled > 5.0 * model.speed
+
+
+def test_drone_stops_at_a_drop_and_goes_on_once_it_has_descended():
+    own = lone(grid(lambda x, _: 15.0 * (x < 20), BOUNDS, 2.0), (-20, 0, 36))
+    own.run(60, EAST)
+    assert 10.0 < own.shield.setpoint[0] < 18.0  # where the drop begins
+    assert own.run(5, EAST) == own.run(5, UP) == 0.0
+    own.run(15, DOWN)
+    own.run(30, (0.0, 0.0, 0.0))
+    assert own.run(20, EAST) > 15.0
+
+
+def test_tail_that_is_still_high_keeps_the_setpoint_from_leading_it_over_a_drop():
+    own = lone(grid(lambda x, _: 15.0 * (x < 20), BOUNDS, 2.0), (-20, 0, 36))
+    own.shield.reset((15.0, 0.0, 24.0), (15.0, 0.0, 40.0), None)
+    assert own.run(1, EAST) == 0.0
+
+
+def test_floor_has_priority_at_a_cliff_that_is_higher_than_the_band():
+    own = lone(grid(lambda x, _: 40.0 * (x < 20), BOUNDS, 2.0), (17, 0, 46))
+    own.run(60, DOWN)
+    assert own.shield.setpoint[2] > 40.0 + LEAST
 
 
 def test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed():

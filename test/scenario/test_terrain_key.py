@@ -21,12 +21,14 @@ from swarm_consensus.scenario.reading import terrain_file
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.terrain import band_of, terrain_of
+from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 
 BOUNDS = [[-40, -30], [80, 40]]
 ZERO = GeoPlace(*ORIGIN.values())
 SQUARE = [[0, 0], [40, 0], [40, 20], [0, 20]]
 CAMERA = {"sensor_mm": [13.2, 8.8], "focal_mm": 8.8, "pixels": [5472, 3648]}
+HEDGE = {"polygon_m": [[50, 0], [60, 0], [60, 9]]}
 FOOT = 0.3048  # m
 
 
@@ -74,9 +76,13 @@ def test_one_other_height_changes_the_fingerprint():
         ({"terrain": grid(slope, BOUNDS) | {"cell_m": 9}}, "to [68, 33], must cover the geofence"),
         ({"terrain": "absent.tif"}, "terrain is 'absent.tif', but there is no file"),
         ({"robots": [{"name": "cart", "vehicle": "rover", "position_m": [0, 0]}]}, "a rover, which needs level ground"),
+        ({"obstacles": [HEDGE | {"height_m": 36}]}, "obstacles[0] ends at z = 48.5 m, must end"),
+        ({"obstacles": [HEDGE | {"base_m": 0}]}, "obstacles[0].base_m is 0, but the ground rises to 12.4 m"),
+        ({"obstacles": [HEDGE | {"base_m": 0}], "terrain": None}, "base_m is given, but terrain is not"),
+        ({"mission": {"behaviour": "go_to", "goal_m": [0, 0, 45]}}, "which is above the ceiling; z must be at most"),
         (
-            {"obstacles": [{"polygon_m": [[50, 0], [60, 0], [60, 9]]}]},
-            "obstacles[0], which needs level ground; set fly",
+            survey(above_ground_m=20) | {"terrain": grid(lambda x, y: -45.0 * (x > 40 and y > 20), BOUNDS)},
+            "has ground within about 21 m of [40, 20] that is too steep for a copter at 6 m/s",
         ),
         ({"altitude_m": [2, 5]}, "altitude_m ends at 5, must be at least 5.4"),
         (
@@ -85,7 +91,7 @@ def test_one_other_height_changes_the_fingerprint():
         ),
         (survey(altitude_m=10), "survey.altitude_m is 10, must be at least"),
         (survey(), "survey is flown at a start altitude of 12 m, must be at least"),
-        (survey(above_ground_m=55), "above_ground_m is 55, must be at most 47.8"),  # 18 + 40 - 1.2 - 9
+        (survey(above_ground_m=55), "above_ground_m is 55, must be at most 34.01"),
         (
             survey(altitude_m=40, camera=CAMERA, speed_m_s=2),
             "the ground is at 0.0 to 9.0 m, which changes the pictures'",
@@ -109,6 +115,12 @@ def test_height_that_a_refusal_names_is_the_least_that_passes(changes):
     needed = float(refusal(**changes(5)).partition("must be at least ")[2].split()[0])
     parse_values(world(**changes(needed)))
     assert f"must be at least {needed:g}" in refusal(**changes(needed - 0.02))
+
+
+def test_height_of_an_obstacle_that_drones_may_overfly_counts_from_the_ground():
+    scenario = parse_values(world(obstacles=[HEDGE | {"height_m": 14}, HEDGE | {"height_m": 14, "fly_over": False}]))
+    assert [roof_of(each) for each in scenario.obstacles] == pytest.approx([slope(60, 9) + 14, 14], abs=0.011)
+    assert parse(dump(scenario), "stored") == scenario
 
 
 def test_rigid_bodies_are_refused():

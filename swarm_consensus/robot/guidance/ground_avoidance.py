@@ -1,4 +1,4 @@
-"""Makes a drone climb ahead of rising ground, so that the shield need not stop it (`safety.terrain`)."""
+"""Makes a drone climb and sink ahead of uneven ground, so that the shield need not stop it (`safety.terrain`)."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import math
 from typing import Final
 
 from swarm_consensus.motion.potential import shortened
+from swarm_consensus.robot.vehicle import SINK
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.terrain import SPARE, GroundRule
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -23,15 +24,21 @@ def look_ahead(vehicle: VehicleModel, speed: float) -> float:
     return float(vehicle.stopping(speed)) + _AHEAD_S * speed
 
 
-def lifted(rule: GroundRule, vehicle: VehicleModel, own: RobotPlace, velocity: Vector, limit: float) -> Vector:
-    """Return a preferred velocity with the climb that the ground ahead requires, within the speed `limit`; m/s."""
+def over_ground(rule: GroundRule, vehicle: VehicleModel, own: RobotPlace, velocity: Vector, limit: float) -> Vector:
+    """Return a preferred velocity with the climb or descent that the ground ahead requires, within `limit`; m/s."""
     if rule.lands:
         return velocity
     x, y, z = velocity
-    floor, speed = rule.floor(own.x, own.y, own.u, own.v), math.hypot(x, y)
+    (floor, ceiling), speed = rule.band(own.x, own.y, own.u, own.v), math.hypot(x, y)
     time = look_ahead(vehicle, speed) / speed if speed > 0.0 else 0.0
-    needed = max(floor, rule.floor(own.x, own.y, own.x + time * x, own.y + time * y)) + SPARE
-    climb = max(z, min(_GAIN * (needed - own.z), limit))
+    floor_ahead, ceiling_ahead = rule.band(own.x, own.y, own.x + time * x, own.y + time * y)
+    lowest = min(max(floor, floor_ahead) + SPARE, ceiling - SPARE)
+    highest = max(min(ceiling, ceiling_ahead) - SPARE, lowest)
+    least, most = min(_GAIN * (lowest - own.z), limit), _GAIN * (highest - own.z)
+    climb = max(min(z, max(most, -SINK)), least)
     if min(own.z, own.w) < floor:
         return 0.0, 0.0, max(climb, 0.0)
-    return velocity if climb == z else shortened(x, y, climb, limit)
+    if max(own.z, own.w) > ceiling:
+        return 0.0, 0.0, min(climb, 0.0)
+    share = SINK / max(-most, SINK)  # of its speed, at which it can sink as fast as the ceiling
+    return velocity if climb == z and share == 1.0 else shortened(share * x, share * y, climb, limit)

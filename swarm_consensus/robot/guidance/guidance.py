@@ -17,7 +17,7 @@ from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
 from swarm_consensus.robot.guidance.docking import leaving
 from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
-from swarm_consensus.robot.guidance.ground_avoidance import lifted
+from swarm_consensus.robot.guidance.ground_avoidance import over_ground
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.guidance.sources import (
     ExcursionReturn,
@@ -285,8 +285,8 @@ class MotionGuidance:
         velocity = shield.filter.off_walls(velocity if self._dead_spots is None else self._dead_spots.steered(velocity))
         if body.strayed:
             velocity = body.towards(shield.setpoint)
-        if shield.filter.ground is not None:
-            velocity = lifted(shield.filter.ground, self._config.vehicle, self._neighbours.here, velocity, self._speed)
+        if (ground := shield.filter.ground) is not None:
+            velocity = over_ground(ground, self._config.vehicle, self._neighbours.here, velocity, self._speed)
         if tracking.stall.blocked:
             velocity = shortened(velocity[0], velocity[1], velocity[2], tracking.speed)
         before = tracking.velocity

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from typing import Final
 
 import numpy as np
 from msgspec.structs import replace
@@ -23,10 +22,9 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import context_of, whole
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.sortie.control import SortieControl
+from swarm_consensus.robot.vehicle import SINKING
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.utilities.arrays import Vector, norm
-
-SINKING: Final = 0.3  # share of its speed at which a multirotor lands
 
 
 class GivingWay:

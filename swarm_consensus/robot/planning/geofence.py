@@ -43,11 +43,11 @@ class Geofence:
         self._aim: Array | None = None  # (2,) m
         self._looked = 0  # tick at which the target was picked
         self._terrain: Terrain | None = config.terrain
-        self._ground: GroundRule | None = None
+        self.ground_rule: GroundRule | None = None
 
     def mind(self, ground: GroundRule | None) -> None:
         """Take the shield's constraint for uneven ground, so that `level_at` agrees with it."""
-        self._ground = ground
+        self.ground_rule = ground
 
     def follow_site(self) -> None:
         if not self.index:
@@ -121,12 +121,12 @@ class Geofence:
         return min(max(altitude, low), high)
 
     def level_at(self, x: float, y: float, altitude: float) -> float:
-        """Return `level` at a point, where uneven ground may require more, m."""
+        """Return `level` at a point, where uneven ground may require more or less, m."""
         return self.level(self.above_ground(x, y, altitude))
 
     def above_ground(self, x: float, y: float, altitude: float) -> float:
-        """Raise an altitude at a point as far as uneven ground requires, m."""
-        return altitude if self._ground is None else max(altitude, self._ground.lowest(x, y))
+        """Raise or lower an altitude at a point as far as uneven ground requires, m."""
+        return altitude if self.ground_rule is None else self.ground_rule.nearest(x, y, altitude)
 
     def ground(self, x: float, y: float) -> float:
         """Return the altitude of the ground at a point, m."""

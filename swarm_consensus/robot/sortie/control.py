@@ -23,6 +23,7 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.sortie.arming import Arming
 from swarm_consensus.robot.sortie.endurance import TAKEOFF_MARGIN, Endurance
 from swarm_consensus.robot.sortie.fault_timers import FaultTimers
+from swarm_consensus.robot.sortie.flight_times import FlightTimes
 from swarm_consensus.robot.sortie.landing import LANDING_PATIENCE_S, NEAR, Landing, LandingPhase
 from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.sortie.life_cycle import ON_GROUND, LifeCycle, LifeCycleInputs
@@ -73,8 +74,9 @@ class SortieControl:
         self._inputs = LifeCycleInputs()
         self._arming = Arming(config)
         self._site = LandingSite(config, geofence, planner)
-        self._endurance = Endurance(config.battery_reserve or 0.0, config.roster[config.index].speed)
         self._pad = Pad(config, self.orders.pad)
+        times = FlightTimes(config.vehicle, config.roster[config.index].speed, self._pad.top, config.terrain)
+        self._endurance = Endurance(config.battery_reserve or 0.0, times)
         if self._pad.was_left:
             self.life.note_interrupted()
         self.faults = FaultTimers(config, disk, errors)
@@ -328,11 +330,10 @@ class SortieControl:
         """Check whether a low battery, lost contact, a fault or a wrong position forces a return or a landing."""
         inputs, config, charge, tick = self._inputs, self._config, context.charge, context.tick
         if tick % self._config.rate == 0 and charge is not None and config.battery_reserve is not None:
-            way, height, pad = 0.0, context.neighbours.here.z - self._below, self._pad.place
-            if pad is not None:
-                way = self._site.way_to(context.reference, pad)
-                height = self._site.peak(context.reference, pad) - self._geofence.ground(pad[0], pad[1])
-            self._endurance.update(tick * config.period, charge, way, height)
+            here = self._shield.setpoint
+            x, y = self._pad.place or (here[0], here[1])
+            way = self._site.way_to(context.reference, (x, y))
+            self._endurance.update(tick * config.period, charge, here, (x, y, self._pad.cruise), way)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
         must_land = inputs.unfit is not None and inputs.unfit.reason in (Reason.MISPLACED, Reason.LEFT)

@@ -79,11 +79,11 @@ class LandingSite:
             self._changes = self._changes + 1
         self.spot = spot
         self._watch.elapse(1.0)
-        peak = self.peak(here, spot)  # the drone has to climb there, and then to descend from there
+        peak = self._peak(here, spot)  # the drone has to climb there, and then to descend from there
         place = spatial(here) if returns else (0.0, 0.0, 0.0)  # the way home may lead around a lost robot
         self._watch.approach(self.way_to(here, spot) + (peak - float(here[2])) + peak, place)
 
-    def peak(self, here: Array, place: tuple[float, float]) -> float:
+    def _peak(self, here: Array, place: tuple[float, float]) -> float:
         """Return the altitude that suffices to get from `here`, (3,) m, over the terrain to a point, m."""
         (x, y, z), (u, v), terrain = here.tolist(), place, self._config.terrain
         if terrain is None:

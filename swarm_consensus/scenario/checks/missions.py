@@ -20,7 +20,7 @@ from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.fields import label_problems, point_problems, unknown_problems
 from swarm_consensus.scenario.checks.paths import ObstacleIndex, start_of
-from swarm_consensus.scenario.checks.terrain import low_goal_problems
+from swarm_consensus.scenario.checks.terrain import goal_height_problems
 from swarm_consensus.scenario.checks.vehicles import rounded_up
 from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.partly import sure
@@ -288,7 +288,7 @@ def _goal_problems(
         above = len(goal) == 3 and goal[2] > top_of(obstacle)
         if obstacle.known and not above and shapely.Polygon(obstacle.polygon_m).contains(point):
             yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"
-    if problem := next(low_goal_problems(scenario, path, goal), ""):
+    if problem := next(goal_height_problems(scenario, path, goal), ""):
         yield problem
         return
     low, high = band_of(scenario)

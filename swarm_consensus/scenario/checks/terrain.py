@@ -9,11 +9,11 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.terrain import SPARE, GroundRule, Terrain
 from swarm_consensus.scenario import Robot, Scenario, TerrainGrid
 from swarm_consensus.scenario.limits import TERRAIN_POINTS
-from swarm_consensus.scenario.models import model_of, pace_of
+from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.partly import each_sure, path_of
 from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.roster import names_of
-from swarm_consensus.scenario.terrain import terrain_of
+from swarm_consensus.scenario.terrain import band_of, is_overflown, relief_under, terrain_of
 from swarm_consensus.scenario.world import top_of
 
 _ROUNDED = 1e-6  # m
@@ -34,7 +34,10 @@ def grid_problems(scenario: Scenario) -> Iterator[str]:
 
 def site_problems(scenario: Scenario) -> Iterator[str]:
     if (terrain := terrain_of(scenario)) is not None:
-        yield from each_sure((_extent_problems, _vehicle_problems, _level_ground_problems), scenario, terrain)
+        checks = _extent_problems, _vehicle_problems, _level_ground_problems, _obstacle_problems
+        yield from each_sure(checks, scenario, terrain)
+    elif based := [index for index, each in enumerate(scenario.obstacles) if each.base_m is not None]:
+        yield f"obstacles[{based[0]}].base_m is given, but terrain is not; delete it, and add it to height_m"
 
 
 def _extent_problems(scenario: Scenario, terrain: Terrain) -> Iterator[str]:
@@ -62,19 +65,41 @@ def _vehicle_problems(scenario: Scenario, _: Terrain) -> Iterator[str]:
 def _level_ground_problems(scenario: Scenario, _: Terrain) -> Iterator[str]:
     if scenario.pedestrians:
         yield "terrain is given, but simulated pedestrians need level ground; remove terrain or pedestrians"
-    low = [index for index, each in enumerate(scenario.obstacles) if each.known and math.isfinite(top_of(each))]
-    if low:
-        yield (
-            f"terrain is given, but drones may fly over obstacles[{low[0]}]"
-            f"{f' and {len(low) - 1} more' * (len(low) > 1)}, which needs level ground; set fly_over: false"
-        )
+
+
+def _obstacle_problems(scenario: Scenario, terrain: Terrain) -> Iterator[str]:
+    """Paths lead over any obstacle below the highest ceiling, so each of those must be below its own ceiling."""
+    highest, models = band_of(scenario)[1], models_of(scenario)
+    room = max([model.radius + model.reach + model.localisation[0] + model.headroom for model in models]) + SPARE
+    for index, obstacle in enumerate(scenario.obstacles):
+        if not is_overflown(obstacle) or obstacle.base_m is None:
+            continue
+        low, high = relief_under(terrain, obstacle)
+        top, ceiling = top_of(obstacle), low + terrain.ceiling
+        if top <= high:
+            yield f"obstacles[{index}].base_m is {obstacle.base_m:g}, but the ground rises to {high:.1f} m; delete it"
+        elif ceiling - room < top < highest:
+            yield (
+                f"obstacles[{index}] ends at z = {top:.1f} m, must end {room:.1f} m below the ceiling over its lowest "
+                f"ground, {ceiling:.1f} m; set fly_over: false, or divide it where the ground slopes"
+            )
+
+
+def rule_of(scenario: Scenario, terrain: Terrain, entry: Robot) -> GroundRule:
+    """Return the constraint of an entry's drones."""
+    model = model_of(scenario, entry.vehicle)
+    return GroundRule(terrain, model, pace_of(scenario, entry), 1.0 / scenario.control.rate_hz)
 
 
 def lowest_altitude(scenario: Scenario, terrain: Terrain, entry: Robot, corners: Sequence[Sequence[float]]) -> float:
     """Return the lowest altitude for an entry's drones throughout the bounding box of some points, m."""
-    model, (xs, ys) = model_of(scenario, entry.vehicle), ([each[axis] for each in corners] for axis in (0, 1))
-    rule = GroundRule(terrain, model, pace_of(scenario, entry), 1.0 / scenario.control.rate_hz)
-    return rounded_up(rule.floor(min(xs), min(ys), max(xs), max(ys)) + SPARE)
+    xs, ys = ([each[axis] for each in corners] for axis in (0, 1))
+    return rounded_up(rule_of(scenario, terrain, entry).limits(min(xs), min(ys), max(xs), max(ys))[0] + SPARE)
+
+
+def _highest_altitude(scenario: Scenario, terrain: Terrain, entry: Robot, point: Sequence[float]) -> float:
+    """Return the highest altitude for an entry's drones at a point, m."""
+    return -rounded_up(-rule_of(scenario, terrain, entry).nearest(point[0], point[1], math.inf))
 
 
 def rounded_up(altitude: float) -> float:
@@ -91,20 +116,32 @@ def low_start_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[
         lowest_altitude(scenario, terrain, entry, [*filter(None, area)]),
     )
     if altitude < needed:
-        yield f"{path}.{field} gives a start altitude of {altitude:g} m, {too_low(needed)}"
+        yield f"{path}.{field} gives a start altitude of {altitude:g} m, {_too_low(needed)}"
 
 
-def low_goal_problems(scenario: Scenario, path: str, goal: Sequence[float]) -> Iterator[str]:
-    """Report a goal that is too near the ground for the drones that its `path` names, or else for any."""
+def goal_height_problems(scenario: Scenario, path: str, goal: Sequence[float]) -> Iterator[str]:
+    """Report a goal that is too low or too high for the drones that its `path` names, or else for any."""
     if (terrain := terrain_of(scenario)) is None:
         return
     label = path_of(path)[2:3]
     entries = [entry for entry in scenario.robots if {*label} & {entry.group, *names_of(entry)}] or scenario.robots
-    needed = [lowest_altitude(scenario, terrain, entry, [goal]) for entry in entries]
     altitudes = [goal[2] if len(goal) == 3 else cruise_altitude(scenario, entry) for entry in entries]
-    if any(altitude < least for altitude, least in zip(altitudes, needed, strict=True)):
-        yield f"{path} is {goal}{' at the start altitude' * (len(goal) == 2)}, {too_low(max(needed))}"
+    if why := height_objection(scenario, terrain, goal, list(zip(entries, altitudes, strict=True))):
+        yield f"{path} is {goal}{' at the start altitude' * (len(goal) == 2)}, {why}"
 
 
-def too_low(needed: float) -> str:
+def height_objection(
+    scenario: Scenario, terrain: Terrain, point: Sequence[float], flights: Sequence[tuple[Robot, float]]
+) -> str:
+    """Return why the drones of some entries cannot each be at an altitude above a point, m; or ''."""
+    lowest = [lowest_altitude(scenario, terrain, entry, [point]) for entry, _ in flights]
+    if any(altitude < least for (_, altitude), least in zip(flights, lowest, strict=True)):
+        return _too_low(max(lowest))
+    highest = [_highest_altitude(scenario, terrain, entry, point) for entry, _ in flights]
+    if any(altitude > most for (_, altitude), most in zip(flights, highest, strict=True)):
+        return f"which is above the ceiling; z must be at most {min(highest):g} there, or altitude_m must end higher"
+    return ""
+
+
+def _too_low(needed: float) -> str:
     return f"which is too near the ground; z must be at least {needed:g} there, measured from origin.altitude_m"

@@ -15,6 +15,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
+from swarm_consensus.scenario.checks.terrain import grid_problems
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.maps.usable_places import of_places, with_usable_places
 from swarm_consensus.scenario.partly import path_of, without
@@ -27,6 +28,7 @@ from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
 from swarm_consensus.scenario.syntax.text import line_of, read, write
 from swarm_consensus.scenario.systems import ORIGINAL_KEYS, system_type
+from swarm_consensus.scenario.terrain import terrain_of, with_bases
 from swarm_consensus.utilities.plugins import PluginError, use_copies
 
 VERSION = 1
@@ -140,6 +142,8 @@ def examine(
     metres = draft.metres
     scenario = valid_part(metres.content) if draft.problems else msgspec.convert(metres.content, Scenario)
 
+    if draft.is_well_formed and not any(grid_problems(scenario)) and (terrain := terrain_of(scenario)) is not None:
+        scenario = with_bases(scenario, terrain)
     if draft.map_places and draft.is_well_formed and not draft.unread and scenario.included_map is not None:
         scenario, unusable = with_usable_places(scenario, draft.map_places.start, scenario.included_map.notes)
         if unusable:

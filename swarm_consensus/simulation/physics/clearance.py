@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.scenario import Obstacle
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.world import is_present, is_temporary
+from swarm_consensus.scenario.world import is_present, is_temporary, roof_of
 from swarm_consensus.utilities.arrays import Array, length
 
 _ROUNDED = 1e-9  # m, allowance for rounding errors in accumulated distances
@@ -31,7 +31,7 @@ class Clearance:
     def set_obstacles(self, obstacles: Sequence[Obstacle]) -> None:
         """Replace the obstacles; see `World.set_obstacles`. New ones are present until the next `switched`."""
         self._walls = np.array([shapely.Polygon(obstacle.polygon_m) for obstacle in obstacles], dtype=object)
-        added = [-np.inf if each.keep_out else each.height_m for each in obstacles[len(self._heights) :]]
+        added = [-np.inf if each.keep_out else roof_of(each) for each in obstacles[len(self._heights) :]]
         self._heights, self.from_walls = np.append(self._heights, added), 0.0
         shapely.prepare(self._walls)
         self._temporary = [(index, obstacle) for index, obstacle in enumerate(obstacles) if is_temporary(obstacle)]
@@ -41,8 +41,8 @@ class Clearance:
         changes = []
         for index, obstacle in self._temporary:
             present = is_present(obstacle, time)
-            if present != (self._heights[index] > 0.0):
-                self._heights[index], self.from_walls = obstacle.height_m if present else -np.inf, 0.0
+            if present != (self._heights[index] > -np.inf):
+                self._heights[index], self.from_walls = roof_of(obstacle) if present else -np.inf, 0.0
                 changes.append((index, present))
         return changes
 

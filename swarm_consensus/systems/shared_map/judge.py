@@ -24,7 +24,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import half_width
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids
-from swarm_consensus.scenario.world import is_present
+from swarm_consensus.scenario.world import is_present, roof_of
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_map.messages import MapNote
 from swarm_consensus.systems.shared_map.replica import MapReplica
@@ -75,7 +75,7 @@ class SharedMapJudge(Judge):
         self._floor = shapely.union_all(reached).buffer(needed - EDGE)
         shapely.prepare(self._floor)
         self._beyond: float = self._floor.area  # m², of the floor outside the tiles of the map
-        self._solids = [each for each in scenario.obstacles if not each.keep_out and each.height_m > lowest]
+        self._solids = [each for each in scenario.obstacles if not each.keep_out and roof_of(each) > lowest]
         self._tiles: dict[Key, Cells] = {}
         self._on_floor: dict[Key, NDArray[np.bool_]] = {}
         self._known: dict[Key, int] = {}  # cells of the floor

@@ -15,6 +15,8 @@ from swarm_consensus.systems.tasks.board.board import FILED
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.model.schema import StopSpec, TaskSpec
 from swarm_consensus.systems.tasks.model.task import STOPS
+from swarm_consensus.systems.tasks.surveys.effort import reach_problems
+from swarm_consensus.systems.tasks.surveys.kind import SURVEYS
 
 _ALONE = ".stops[0].at_m"  # how problems name the stop of a task with one stop
 _MESSAGE = 320  # bytes, the least in which a robot's update with its bids fits
@@ -60,12 +62,12 @@ def path_problems(scenario: Scenario) -> Iterator[str]:
 
     def refusals(spec: TaskSpec, path: str) -> list[str] | None:  # None: invalid fields prevent a judgement
         try:
-            validator().checked(spec, path)
+            task = validator().checked(spec, path)
+            return [*reach_problems(validator().checks_of(SURVEYS), task, path)] if task.area is not None else []
         except InputError as error:
             return list(error.problems)
         except Unread:
             return None
-        return []
 
     def stop_problems(spec: TaskSpec, path: str) -> Iterator[str]:
         flies = next(sure(lambda: [any(model.dims == 3 for model in models_of(scenario))]), True)

@@ -6,6 +6,7 @@ import math
 from dataclasses import dataclass
 
 from swarm_consensus.robot.messages import Fix
+from swarm_consensus.robot.vehicle import barometer_error
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
@@ -17,7 +18,6 @@ WITHOUT_S = 5.0  # s, after which a vehicle that reports no global origin is tak
 VERTICAL_95 = 1.96  # half of the interval that holds 95 % of the altitudes, over their standard deviation
 ROUGHEST = 0.5  # m, largest vertical standard deviation of a receiver on which an altitude may rest
 PRECISE = 0.25  # m, accuracy of a receiver against which the estimate is checked at all times
-NOISE, SCALE = 0.15, 0.07  # a barometer's error, m, and per metre of climb: air 20 K off the standard temperature
 SMOOTHING = 0.05  # weight of each update in the mean of the barometer on the ground, which spans about 1 s
 CORRECTION_S = 1.0  # for which the position counts as lost after a correction, so that the robot expects the jump
 SETTLE_S = 5.0  # time for which a bound must be too wide before it shrinks
@@ -108,7 +108,7 @@ class WorldTransform:
             self._datum = datum
             self.datum_accuracy = gnss.vertical
         self.drift = _followed(self.drift, datum - self._datum, slack)
-        self.hidden = min(slack, NOISE)
+        self.hidden = min(slack, barometer_error(0.0))
 
     def _compare_barometer(self, telemetry: Telemetry) -> None:
         """Average the barometer on the ground, and measure the `stray` from it in flight."""
@@ -258,7 +258,7 @@ class Accuracy:
                 vertical, rise = max(vertical, receiver), max(rise, abs(transform.drift) + transform.hidden)
             elif math.isfinite(height := transform.rise(telemetry, 0.0)):
                 stray = max(abs(transform.stray) - rise, 0.0)  # it includes the resets
-                vertical = max(vertical, (NOISE + SCALE * abs(height) + stray) / VERTICAL_95)
+                vertical = max(vertical, (barometer_error(height) + stray) / VERTICAL_95)
         self.horizontal.update(HORIZONTAL_95 * horizontal + shift, now)
         self.vertical.update(VERTICAL_95 * vertical + rise, now)
 

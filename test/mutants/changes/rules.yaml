@@ -573,13 +573,31 @@ the log takes a part of a batch:
   guarantee: orders run once
 a drone below the floor flies on:
   file: safety/terrain.py
-  old: into.add_stop(_FLOOR)
-  new: pass
+  old: 'if is_low or is_high:'
+  new: 'if is_high:'
   origin: docs/specification/guarantees.md
   guarantee: S15
 the floor ignores the altitude of the tail:
   file: safety/terrain.py
-  old: if min(own.z, own.w) >= floor
-  new: if own.z >= floor
+  old: min(own.z, own.w) < floor
+  new: own.z < floor
+  origin: docs/specification/guarantees.md
+  guarantee: S15
+a drone above the ceiling flies on:
+  file: safety/terrain.py
+  old: 'if is_low or is_high:'
+  new: 'if is_low:'
+  origin: docs/specification/guarantees.md
+  guarantee: S15
+the ceiling ignores the altitude of the tail:
+  file: safety/terrain.py
+  old: max(own.z, own.w) > ceiling
+  new: own.z > ceiling
+  origin: docs/specification/guarantees.md
+  guarantee: S15
+the ceiling is measured from the highest ground:
+  file: safety/terrain.py
+  old: low + self._below
+  new: high + self._below
   origin: docs/specification/guarantees.md
   guarantee: S15

@@ -13,7 +13,7 @@ from swarm_consensus.robot.guidance.trip import THERE
 from swarm_consensus.scenario.checks.fields import position_problems
 from swarm_consensus.scenario.checks.paths import blocked, half_width
 from swarm_consensus.scenario.checks.places import PlaceCheck
-from swarm_consensus.scenario.checks.terrain import lowest_altitude, too_low
+from swarm_consensus.scenario.checks.terrain import height_objection
 from swarm_consensus.scenario.places import SLACK, corridor_of, unknown_place
 from swarm_consensus.systems.charging.configuration import claims_of, permits_of
 from swarm_consensus.systems.tasks.interface.checks import Refuse, TaskChecks, text_problems
@@ -84,7 +84,7 @@ class DeliveryChecks(TaskChecks):
             if (
                 flies
                 and stop.z is not None
-                and (why := self._too_low(stop, task) or self.site.altitude_objection(mobility, z))
+                and (why := self._height_objection(stop, task) or self.site.altitude_objection(mobility, z))
             ):
                 return f"{where} at an altitude of {z:g} m, {why}"
             if not regions or (flies and not shapely.dwithin(self.site.space(mobility, z), point, SLACK)):
@@ -140,11 +140,9 @@ class DeliveryChecks(TaskChecks):
         )
         return f"to which no path leads that is {width:.2f} m wide, as the robot needs; move it{finer} or open a way"
 
-    def _too_low(self, stop: TaskStop, task: StoredTask) -> str:
-        """Return why a stop is too near the terrain for the drones that a task is meant for, or ''."""
+    def _height_objection(self, stop: TaskStop, task: StoredTask) -> str:
+        """Return why a stop is too low or too high above the terrain for the drones that a task is meant for, or ''."""
         scenario, terrain, place = self.site.scenario, self.site.terrain, stop.place().tolist()
         if terrain is None:
             return ""
-        lowest = [lowest_altitude(scenario, terrain, entry, [place]) for entry in self.entries(task)]
-        needed = max(lowest, default=place[2])
-        return too_low(needed) if place[2] < needed else ""
+        return height_objection(scenario, terrain, place, [(entry, place[2]) for entry in self.entries(task)])

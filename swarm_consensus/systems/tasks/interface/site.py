@@ -12,7 +12,8 @@ from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.safety.clearances import wall_clearance
-from swarm_consensus.safety.obstacles import blocking_walls, fence_corners
+from swarm_consensus.safety.obstacles import Prism, blocking_walls, fence_corners
+from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import SiteConfig, start_regions
@@ -35,6 +36,11 @@ class Mobility:
     regions: tuple[shapely.Polygon, ...]  # connected parts of the free space, in one of which each robot is
 
 
+def _lowest_near(terrain: Terrain, wall: Prism, distance: float) -> float:
+    """Return the altitude of the lowest ground within a distance of a wall's bounding box, m."""
+    return terrain.relief(*(wall.polygon.min(axis=0) - distance), *(wall.polygon.max(axis=0) + distance))[0]
+
+
 class TaskSite:
     """`largest` is the size of the largest encoded task that a log entry has room for, bytes."""
 
@@ -46,7 +52,7 @@ class TaskSite:
         self.origin = None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
         self.terrain = terrain_of(scenario)
         self._band = band_of(scenario)
-        self._spaces: dict[tuple[VehicleModel, int], shapely.Geometry] = {}
+        self._spaces: dict[tuple[VehicleModel, bool, int], shapely.Geometry] = {}
         self._stops = {each.name: stop_of(StopSpec(each.at_m)) for each in scenario.places}
 
     @cached_property
@@ -88,12 +94,15 @@ class TaskSite:
     def located(self, task: StoredTask) -> StoredTask:
         return replace(task, stops=tuple(map(self.moved, task.stops))) if self._stops else task
 
-    def space(self, mobility: Mobility, altitude: float) -> shapely.Geometry:
-        """Return where a robot's centre may be at an altitude, m."""
+    def space(self, mobility: Mobility, altitude: float, follows_terrain: bool = False) -> shapely.Geometry:
+        """Return where a robot's centre may be at an altitude, m, or at that height above the terrain."""
         config, fence = SiteConfig(self.scenario, mobility.model), fence_corners(self.scenario.bounds_m)
         clearance = wall_clearance(config)
-        walls = blocking_walls(planning_walls(config), altitude, clearance)
-        key = mobility.model, len(walls)
+        mapped, terrain = planning_walls(config), self.terrain if follows_terrain else None
+        if terrain is not None:
+            mapped = tuple(Prism(each.polygon, each.height - _lowest_near(terrain, each, clearance)) for each in mapped)
+        walls = blocking_walls(mapped, altitude, clearance)
+        key = mobility.model, terrain is None, len(walls)
         if key not in self._spaces:
             solid = walls_of([wall.polygon for wall in walls], fence)
             self._spaces[key] = free_space(solid, shapely.Polygon(fence), clearance)

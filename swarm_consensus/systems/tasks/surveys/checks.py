@@ -129,10 +129,8 @@ class SurveyChecks(TaskChecks):
         spaces, error = [], 0.0
         for each in self.eligible(task):
             error = max(error, each.model.localisation[0])
-            spaces += [
-                shapely.union_all(each.regions),
-                self.site.space(each, area.altitude_cm / 100.0 or each.altitude),
-            ]
+            height = area.altitude_cm / 100.0 or each.altitude
+            spaces += [shapely.union_all(each.regions), self.site.space(each, height, area.follows_terrain)]
         free = shapely.intersection_all(list(dict.fromkeys(spaces)))
         yield 500 + 3 * int(shapely.get_num_coordinates(free))
         return (yield from Lanes.building(area, free, error))

@@ -159,3 +159,15 @@ def test_drone_with_a_low_battery_flies_home_around_a_lost_one():
     while not sim.done and not (sim.state.time > 48 and sim.state.positions[0, 2] < 0.3):
         sim.step()
     assert sim.state.positions[0] == pytest.approx((0, 0, 0.15), abs=1.0)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("end", [[141, 51], pytest.param([110, -70], marks=pytest.mark.release)])
+def test_drone_follows_a_corridor_through_its_bend_without_turning_back(end):
+    road = {"axis_m": [[0, 0], [80, 0], end], "width_m": 40, "above_ground_m": 40, "camera": CAMERA}
+    copter = {"kind": "multirotor", "radius_m": 0.4, "speed_m_s": 8, "localisation_m": [2.5, 1.3]}
+    changes = {"bounds_m": [[-70, -130], [220, 110]], "vehicles": {"mapper": copter}, "sortie": {"boot_s": 0}}
+    with Simulation(world(road | {"overlap": [0.75, 0.4]}, [(-40, 0, 40)], **changes)) as sim:
+        assert ended(sim).state == "done"
+        steps = np.diff(np.asarray(sim.series()["picture_rows"]).reshape(-1, 8), axis=0)
+    assert steps[np.cos(steps[:, 7]) > 0.0, 3].max() < 6.0  # s between two pictures, except at the road's end

@@ -11,6 +11,7 @@ import numpy as np
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.vehicle import CLIMB, SINK
 from swarm_consensus.systems.tasks.surveys.flight.closed_space import ClosedSpace
 from swarm_consensus.systems.tasks.surveys.flight.edge_flight import SLOWER, EdgeFlight
 from swarm_consensus.systems.tasks.surveys.flight.heights import FlightHeight
@@ -20,7 +21,6 @@ from swarm_consensus.utilities.arrays import Array
 
 FACING = 0.2  # rad from the lane's direction, within which a drone begins it
 _YAW = 0.5  # share of its yaw rate with which a drone turns to face a lane
-_CLIMB, _SINK = 2.3, 1.3  # m/s, a little below the default limits of ArduPilot and PX4
 _AHEAD_S = (0.0, 1.0, 2.0)  # of travel, between which the slope of a lane is measured
 _TOUCHES = 0.05  # m between two lanes that are parts of one line
 
@@ -91,8 +91,10 @@ class LaneSteering:
 
     def begin(self, stretch: LaneStretch) -> None:
         """Go on to the next lane, with a flying start if there is room for it."""
-        if self._onward is not None and self._has_left:
-            self._entry = self._onward[1]
+        entry = None if self._onward is None else self._onward[1]
+        # at a bend, the body may be near enough to the end before the setpoint has passed it
+        if self._has_left or (entry is not None and entry.lead == math.inf):
+            self._entry = entry
             self.is_lined_up = self._has_joined
         else:
             self._entry = self._turns.entry(stretch.start, stretch.along, self._radius)
@@ -181,8 +183,9 @@ class LaneSteering:
 
     def _speed_on_slope(self, here: Array, along: Array, speed: float) -> float:
         """Reduce a speed, m/s, until the drone can climb and sink as fast as the ground ahead."""
+        speed = self._height.speed_below_ceiling(here, along, speed)
         heights = [self._height.at(here + time * speed * along) for time in _AHEAD_S]
-        return speed / max(1.0, *[max((b - a) / _CLIMB, (a - b) / _SINK) for a, b in pairwise(heights)])
+        return speed / max(1.0, *[max((b - a) / CLIMB, (a - b) / SINK) for a, b in pairwise(heights)])
 
     def _with_climb(self, situation: Situation, level: Array, above: float) -> Array:
         """Add the climb to the lanes' height, and `above` it, m, where the path leads over an obstacle."""
@@ -190,4 +193,4 @@ class LaneSteering:
         rise = height + above - float(here[2])
         climb = math.copysign(min(self._turns.stopping_speed(abs(rise)), situation.speed), rise)
         slope = self._height.at(here[:2] + level) - height  # m/s, of the ground over the next second
-        return saturate(np.array((*level, min(max(climb + slope, -_SINK), _CLIMB))), situation.speed)
+        return saturate(np.array((*level, min(max(climb + slope, -SINK), CLIMB))), situation.speed)

@@ -312,7 +312,10 @@ class LaneFollower:
         elif self._steering is not None:
             start, end = self._place(self._done + self._skip), self._place(self._open_to)
             stretch = LaneStretch(start[:2], end[:2], self._pass.along)
+            was_lined_up = self._steering.is_lined_up
             velocity = self._steering.velocity(situation, self._yaw, stretch, self._following)
+            if self._steering.is_lined_up and not was_lined_up:  # the setpoint may stand at the turn's outermost point
+                self._stalled = min(self._stalled, 0)
         elif self.on_lane:
             speed = min(situation.speed, self._lane_speed)
             ahead = self._place(self._pass.distance_to(here) + max(0.7 * speed, self._tolerance))

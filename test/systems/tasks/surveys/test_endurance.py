@@ -1,0 +1,103 @@
+"""Drones use their batteries down to the reserve, and ``swarm check`` foresees how long they fly."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from hills import COPTER, hilly_world
+
+from swarm_consensus import Simulation
+from swarm_consensus.errors import InputError
+from swarm_consensus.robot.sortie.endurance import Endurance
+from swarm_consensus.robot.sortie.flight_times import FlightTimes
+from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.scenario.models import model_of
+from swarm_consensus.systems.tasks.system import SYSTEM
+
+RESERVE = 0.2
+PAD = (0.0, 0.0, 10.0)
+
+
+def world(slope, height, length, battery, **sortie):
+    area = {"polygon_m": [[40, 0], [length, 0], [length, 90], [40, 90]], "swath_m": 24, "above_ground_m": height}
+    work = {"mission": {"behaviour": "tasks"}, "agreement": {}, "tasks": [{"name": "field", "survey": area}]}
+    work |= {"vehicles": {"copter": COPTER | {"speed_m_s": 8, "tracking_m": 2.0}}, "altitude_m": [2, 130]}
+    work |= {"sortie": {"flight_time_s": battery, "boot_s": 0} | sortie, "duration_s": 700}
+    if sortie.get("autopilot") == "px4":
+        work["vehicles"]["copter"] |= {"lag_s": 0.6, "silence_s": 0.6}
+    return hilly_world(lambda x, _: slope * x, [[-40, -40], [length + 60, 130]], [0, 0, 10], **work)
+
+
+def flight(values):
+    """Return the statuses of the first flight, from the take-off to the landing."""
+    with Simulation(values) as sim:
+        statuses = []
+        while not statuses or statuses[-1].state.value not in ("landed", "preflight"):
+            status = sim.step().status[0]
+            statuses += [status] * bool(statuses or status.state.value == "taking_off")
+    return statuses
+
+
+def times(terrain=None):
+    return FlightTimes(model_of(parse_values(world(0.0, 20, 100, 600)), "copter"), 8.0, 3.0, terrain)
+
+
+def turned_at(charges, speed=8.0):
+    """Return the second at which a drone turns back that circles 500 m from its pad, or None."""
+    endurance = Endurance(RESERVE, times())
+    for second, charge in enumerate(charges):
+        endurance.update(float(second), round(charge, 2), (500.0, speed * (second % 2), 40.0), PAD, 500.0)
+        if endurance.must_return:
+            return second
+    return None
+
+
+def test_battery_that_drains_faster_near_its_end_brings_the_return_forward():
+    charges = [1.0 - second / 1200.0 - max(second - 400, 0) / 600.0 for second in range(800)]
+    needed = times().homeward((500.0, 0.0, 40.0), PAD, 500.0, 8.0)
+    assert RESERVE < charges[turned_at(charges) + round(needed)] < RESERVE + 0.1
+
+
+def test_drone_that_never_reaches_its_speed_limit_returns_earlier():
+    charges = [1.0 - second / 1200.0 for second in range(1200)]
+    assert turned_at(charges, 4.0) < turned_at(charges) - 500.0 / 8.0
+
+
+def test_way_through_a_valley_takes_the_time_to_sink_and_to_climb():
+    valley = Terrain(0.0, -50.0, 100.0, ((0.0, 0.0, -100.0, 0.0, 0.0),) * 2, 0.0, 2.0, 50.0)
+    level, deep = (times(each).homeward((400.0, 0.0, 40.0), PAD, 400.0, 8.0) for each in (None, valley))
+    assert deep > level + 90.0 / 1.3 - 100.0 / 8.0
+
+
+def test_lane_that_no_battery_reaches_is_refused():
+    with pytest.raises(InputError, match=r"survey has a lane at \[\d+, \d+\] that no battery reaches"):
+        parse_values(world(0.1, 100, 600, 400))
+    parse_values(world(0.1, 100, 600, 700))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "values",
+    [
+        world(0.0, 20, 400, 240),
+        pytest.param(world(0.0, 120, 700, 560), marks=pytest.mark.release),
+        pytest.param(world(0.15, 60, 500, 480, autopilot="px4", wind_m_s=[7, 0]), marks=pytest.mark.release),
+        pytest.param(world(-0.15, 60, 500, 400, wind_m_s=[-7, 0]), marks=pytest.mark.release),
+    ],
+    ids=["low", "high", "uphill", "downhill"],
+)
+def test_drone_that_returns_for_its_battery_lands_within_15_points_of_its_reserve(values):
+    statuses = flight(values)
+    assert any("returning home: low battery" in status.errand for status in statuses)
+    assert RESERVE <= statuses[-1].charge <= RESERVE + 0.15
+
+
+@pytest.mark.slow
+@pytest.mark.release
+@pytest.mark.parametrize(("slope", "height"), [(0.0, 20), (0.0, 100), (0.2, 40), (-0.1, 40)])
+def test_check_foresees_the_time_of_a_flight(slope, height):
+    values = world(slope, height, 260, 1200)
+    (line,) = SYSTEM.forecasts(parse_values(values))
+    assert 60.0 * float(re.search(r"about ([\d.]+) min", line)[1]) == pytest.approx(len(flight(values)) / 10, rel=0.15)
