@@ -29,7 +29,7 @@ COUNTED: dict[type, str] = {
     schema.Radio: "range_m walls wall_loss_db",
     schema.Origin: "latitude_deg longitude_deg altitude_m",
     schema.People: "walking_speed_m_s contact_speed_m_s",
-    schema.Obstacle: "polygon_m height_m fly_over keep_out",
+    schema.Obstacle: "polygon_m height_m base_m fly_over keep_out",
     schema.Agreement: "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks "
     "computers",
     schema.Job: "name every_s schedule when missed expires_s",

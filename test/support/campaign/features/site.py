@@ -13,7 +13,7 @@ def _obstacle(draft, rng, **keys):
     wall, block = (0.15, rng.uniform(0.5, 1.5) * unit), (rng.uniform(0.3, 0.8) * unit,) * 2
     half_x, half_y = rng.choice([wall, block])
     x, y = draft.site.free_area(rng, half_x, half_y)
-    if "terrain" in draft.features:
+    if "terrain" in draft.features and keys.get("height_m", math.inf) > draft.site.ceiling:
         keys["fly_over"] = False
     draft.append("obstacles", polygon_m=rectangle(x, y, half_x, half_y), **keys)
 
@@ -28,6 +28,7 @@ def terrain(draft, rng):
     sides = [round(cell * (slope * row - abs(slope) * rows), 2) for row in range(-rows, rows + 1)]
     heights = [[side] * columns + [crest] + [side] * columns for side in sides]
     draft.set("terrain", south_west_m=[-columns * cell, -rows * cell], cell_m=cell, heights_m=heights)
+    draft.world["altitude_m"][1] = round(site.ceiling + crest - min(sides), 2)  # its ceiling counts from the ground
 
 
 @feature(lambda case: any(model.footprint for model in models_of(case.scenario)), cost=1)
