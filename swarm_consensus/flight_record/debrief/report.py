@@ -344,6 +344,7 @@ class _Debrief:
             finish(folder, rate)
 
     def _add_other_pictures(self) -> None:
+        self._monitor.settle()  # so that the judge has the sortie's own
         rows = {name: row for row, name in enumerate(self._monitor.names)}
         for each in self._monitor.judges:
             if isinstance(each, PictureJudge):

@@ -82,9 +82,12 @@ def test_each_sortie_of_a_survey_with_a_battery_change_gives_the_same_complete_l
             loop.step()
             if engine.alive[0]:
                 taken[tick > 10 * OFF] += len(loop.agents[0].part(TasksComponent).triggers)
-    for sortie in "12":
-        main(["report", str(tmp_path / "records"), "--sortie", sortie, "--out", str(tmp_path / sortie)])
-    first, second = ((tmp_path / sortie / "geo.txt").read_text().splitlines()[1:] for sortie in "12")
+    lists = []
+    for choice in (["--sortie", "1"], [], ["--sortie", "2", "--to", str(BACK + 33)]):  # the last ends on a lane
+        out = tmp_path / str(len(lists))
+        main(["report", str(tmp_path / "records"), *choice, "--out", str(out)])
+        lists.append((out / "geo.txt").read_text().splitlines()[1:])
+    first, second, part = lists
     assert min(taken) > 0
-    assert first == second
+    assert first == second == part
     assert len({line.split()[0] for line in first}) == len(first) == sum(taken)
