@@ -14,7 +14,7 @@ _Report = tuple[int, str, TaskStatus]  # with its tick and its robot
 
 
 @dataclass(slots=True)
-class _Submission:
+class _SurveyPictures:
     """One submission of a survey. A later one may have the same name, and in a new log also the same number."""
 
     task: StoredTask
@@ -26,15 +26,15 @@ class _Submission:
 
 def pictures_of_surveys(sortie: RecordedSortie) -> Iterator[tuple[str, Picture]]:
     """Yield each picture, with its robot, of the surveys on which a robot has worked in a sortie."""
-    surveys: list[_Submission] = []
-    latest: dict[str, _Submission] = {}  # by the name of the task
+    surveys: list[_SurveyPictures] = []
+    latest: dict[str, _SurveyPictures] = {}  # by the name of the task
     before: dict[str, TaskStatus] = {}  # by robot
     for tick, robot, report in _reports(sortie.history):
         task, earlier = report.task, before.get(robot)
         if task is not None and task.area is not None:
             survey, is_taken = latest.get(task.name), earlier is None or earlier.task != task
             if survey is None or (survey.task, survey.number) != (task, report.number) or _is_new(survey, is_taken):
-                survey = latest[task.name] = _Submission(task, report.number)
+                survey = latest[task.name] = _SurveyPictures(task, report.number)
                 surveys.append(survey)
             survey.is_shown = survey.is_shown or sortie.first <= tick <= sortie.last
         for picture in report.pictures:
@@ -49,7 +49,7 @@ def pictures_of_surveys(sortie: RecordedSortie) -> Iterator[tuple[str, Picture]]
             yield from survey.pictures
 
 
-def _is_new(survey: _Submission, is_taken: bool) -> bool:
+def _is_new(survey: _SurveyPictures, is_taken: bool) -> bool:
     """A robot that is out of contact goes on with a survey that has ended, but none takes it again."""
     return survey.has_ended and is_taken
 
