@@ -36,6 +36,7 @@ class Feature(NamedTuple):
     settings: Mapping[str, Any] = {}  # keys of a task's ``survey``; with ``width_m``, the only ring is an axis
     is_point: bool = False  # a circle that is drawn as a point
     ground: Sequence[tuple[float, float, float]] = ()  # below a survey's waypoints: degrees, and m above home
+    is_barrier: bool = False  # a line that is called a zone or an obstacle, and so is never surveyed
 
 
 class Features:
@@ -86,6 +87,7 @@ class Features:
             self.add("exclusion", rings)
         elif line:
             self.add("solid" if tags.is_building and is_closed else "wall", rings, height=height)
+            self.shapes[-1] = self.shapes[-1]._replace(is_barrier=tags.is_zone or tags.is_solid)
         else:
             self.add("building" if tags.is_solid else "area", rings, height=height)
 

@@ -16,8 +16,8 @@ _LOOPS = 0.02  # share of the enclosed area in loops, which a walk makes where i
 
 
 def is_plain_line(feature: Feature) -> bool:
-    """Return whether a shape is a line without a height."""
-    return feature.role in ("wall", "edge") and feature.height is None
+    """Return whether a shape is a line that has no height, and is called neither a zone nor an obstacle."""
+    return feature.role in ("wall", "edge") and feature.height is None and not feature.is_barrier
 
 
 def make_corridors(features: Features, width: float) -> None:

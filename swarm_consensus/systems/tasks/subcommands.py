@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 def add_subcommands(commands: CommandLine) -> None:
     parser = commands.add("geotag", "match drones' image files to the pictures of a run", _geotag)
     parser.add_argument("run", type=Path, metavar="DIR", help="run folder with pictures.csv; gets the folder images")
-    parser.add_argument("robot", metavar="ROBOT", nargs="?", help="the drone that has taken the images (default: all)")
+    parser.add_argument("robot", metavar="ROBOT", help="the drone that has taken the images, or all")
     parser.add_argument(
         "images",
         type=Path,
@@ -33,9 +33,9 @@ def add_subcommands(commands: CommandLine) -> None:
 
 
 def _geotag(args: Namespace) -> int:
-    from swarm_consensus.systems.tasks.surveys.geotagging.geotag import geotag, geotag_all
+    from swarm_consensus.systems.tasks.surveys.geotagging.geotag import geotag, geotag_all, robots_of
 
-    if args.robot is None:
+    if args.robot == "all" and "all" not in robots_of(args.run):
         report, problems = geotag_all(args.run, args.images, args.known)
         sys.stdout.write(report)
         if problems:

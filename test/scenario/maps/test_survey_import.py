@@ -252,6 +252,15 @@ def test_what_cannot_be_a_corridor_is_refused(tmp_path: Path, drawn: dict[str, A
         imported(saved(tmp_path, drawn), 0.1, corridor=30)
 
 
+@pytest.mark.parametrize("name", ["no-fly", "obstacle"])
+@pytest.mark.parametrize("option", ["swath", "corridor"])
+def test_an_unclosed_line_of_a_zone_or_an_obstacle_is_not_surveyed(tmp_path: Path, option: str, name: str) -> None:
+    drawn = lines([*FIELD, [52.00005, 4.0]])
+    drawn["features"][0]["properties"] = {"name": name}
+    with pytest.raises(InputError, match="has no"):
+        imported(saved(tmp_path, drawn), 0.1, **{option: 30})
+
+
 def test_a_crosshatch_becomes_a_second_survey_at_a_right_angle(tmp_path: Path) -> None:
     item = version_5()
     item["TransectStyleComplexItem"]["Refly90Degrees"] = True

@@ -64,19 +64,25 @@ def test_images_are_matched_by_their_intervals_despite_a_test_shot_and_a_missing
     assert matched(run) == {f"b_{k + 1:05d}.jpg": k + 1 for k in range(18) if k != 9}
 
 
+def test_an_option_may_stand_between_the_drone_and_its_folder(run):
+    for k, time in enumerate(TIMES):
+        shoot(run, k, time)
+    assert main(["geotag", str(run), "b", "--known", "DSC0000.JPG=1", str(run / "card")]) == 0
+
+
 def test_one_call_takes_the_cards_of_all_drones_and_names_the_one_without(run, capsys):
     for k, time in enumerate(TIMES):
         shoot(run, k, time)
     table = (run / "pictures.csv").read_text()
     (run / "pictures.csv").write_text(table + table.partition("\n")[2].replace(",b,", ",a,"))
-    assert main(["geotag", str(run), str(run)]) == 2
+    assert main(["geotag", str(run), "all", str(run)]) == 2
     assert "has no folder of a drone" in capsys.readouterr().err
     (run / "card").rename(run / "b")
-    assert main(["geotag", str(run), str(run), "--known", "b/DSC0000.JPG=1"]) == 2
+    assert main(["geotag", str(run), "all", str(run), "--known", "b/DSC0000.JPG=1"]) == 2
     assert f"{run / 'a'}: has no JPEG files" in capsys.readouterr().err
     assert len(matched(run)) == 18
     shutil.copytree(run / "b", run / "a" / "first_card")
-    assert main(["geotag", str(run), str(run)]) == 0
+    assert main(["geotag", str(run), "all", str(run)]) == 0
     assert matched(run) == {f"{robot}_{k + 1:05d}.jpg": k for robot in "ab" for k in range(18)}
 
 

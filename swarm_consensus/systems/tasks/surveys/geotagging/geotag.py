@@ -77,10 +77,10 @@ def geotag_all(run: Path, folder: Path, known: Sequence[str] = ()) -> tuple[str,
 
     Each of `known` is ``ROBOT/FILE=N``. Returns the report, and the problems of the drones that are left out.
     """
-    robots = sorted({robot for robot, _ in _rows(run)})
+    robots = robots_of(run)
     if not any((folder / robot).is_dir() for robot in robots):
         expected = printable(", ".join(robots)) or "it has no pictures"
-        repair = "copy each drone's cards into a folder with its name there, or name the drone before the folder"
+        repair = "copy each drone's cards into a folder with its name there, or name one drone in place of all"
         raise InputError([f"{folder}: has no folder of a drone of {run} ({expected}); {repair}"])
     for text in known:
         if text.partition("/")[0] not in robots:
@@ -93,6 +93,11 @@ def geotag_all(run: Path, folder: Path, known: Sequence[str] = ()) -> tuple[str,
         except InputError as error:
             problems += error.problems
     return report, problems
+
+
+def robots_of(run: Path) -> list[str]:
+    """Return the robots that have pictures in a run, or raise `InputError`."""
+    return sorted({robot for robot, _ in _rows(run)})
 
 
 def _rows(run: Path) -> list[tuple[str, float]]:
