@@ -148,6 +148,7 @@ COMPILED = (
     "simulation/physics/rover.py",
     "simulation/physics/wind.py",
     "systems/right_of_way/plan_field.py",
+    "systems/right_of_way/radio_coverage.py",
     "systems/right_of_way/priorities.py",
     "systems/right_of_way/trajectory.py",
     "systems/right_of_way/ranking.py",

@@ -35,13 +35,14 @@ class Source(Enum):
     POLICY = auto()  # the velocities or the policy of a `Simulation`
     ORDER = auto()  # an operator's goal or route
     EXTERNAL = auto()  # a command or a goal of the user's program
+    LAY_BY = auto()  # out of the way of a robot that cannot be heard
     TASK = auto()  # a delivery, a survey, or the parking of an idle robot
     CHARGING = auto()  # to a dock, in it, and out of it
     RELAY = auto()  # to a post between the workers and the base
     ROUTE = auto()  # the mission's waypoints
     DECISION = auto()  # the meeting point on which the swarm has decided
     USER_SYSTEM = auto()  # `prefer` of a user's system
-    DEAD_SPOT = auto()  # back into radio contact, or out of the way of a robot that cannot be heard
+    DEAD_SPOT = auto()  # back into radio contact
     MISSION = auto()  # the mission's behaviour, which always steers
 
 

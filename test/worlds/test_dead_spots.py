@@ -104,6 +104,24 @@ def test_a_robot_stops_making_way_by_its_scanner_soon_after_the_radio_returns():
     assert not sim.state.status[1].errand
 
 
+@pytest.mark.release
+def test_a_robot_on_its_way_to_a_charger_backs_out_of_a_jam():
+    """r1 needs the dock at the other end of an aisle, in which r0 stands unheard."""
+    walls = [{"polygon_m": box(-8, side * 0.7, 3, side * 6)} for side in (-1, 1)]
+    radio = {"range_m": 40, "partitions": [{"from_s": 0, "until_s": 90, "groups": [["r0"]]}]}
+    keys = {
+        "obstacles": walls,
+        "radio": radio,
+        "docks": [{"name": "dock", "position_m": [-9, 2]}],
+        "battery": {"capacity_j": 1e5, "start": {"r1": 0.12}},
+        "agreement": {"voters": ["r1"], "permits": {}},
+    }
+    sim = Simulation(scanning([[-2, 0], [4.5, 0], [8, 3]], **keys))
+    until(sim, lambda state: state.positions[1, 0] < 0.0)
+    assert "dock" in sim.state.status[1].errand
+    until(sim, lambda state: state.positions[1, 0] > 3.0)
+
+
 def test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio(monkeypatch):
     monkeypatch.setattr(scanners.Scene, "add_to", lambda *_: None)
     radio = {"range_m": 40, "partitions": [{"from_s": 4, "until_s": 90, "groups": [["r0"]]}]}

@@ -5,6 +5,7 @@ The other robot does the same after a longer time, in case the first has no room
 
 from __future__ import annotations
 
+import cmath
 import math
 from collections import deque
 from itertools import pairwise
@@ -20,6 +21,7 @@ _JAMMED = 0.6  # m of gap, within which what blocks the robot may be a teammate
 _SECOND_S = 20.0  # after which the other robot backs out
 _AHEAD, _BESIDE_S = 0.9, 8.0  # rad off its course, beyond which a robot waits this much longer: it may be a door post
 _WAIT_S = 12.0  # in the lay-by
+_TOWARDS = 0.2  # cosine of the least angle between the way to a lay-by and a teammate
 _LONGEST_S = 90.0  # of the whole manoeuvre
 _SPACING, _KEPT = 0.5, 60  # m between the points of the robot's track, and their number
 
@@ -53,7 +55,7 @@ class BackingOut:
             return
         patience = 1.0 if math.cos(nearest.direction - _WEST) > 0.0 else _SECOND_S
         if self._jammed > patience + _BESIDE_S * (math.cos(nearest.direction - self.course) < math.cos(_AHEAD)):
-            self.goal = self._lay_by(paths)
+            self.goal = self._lay_by(here, nearest, paths)
             self._left = _LONGEST_S
             self._jammed = 0.0
 
@@ -61,11 +63,13 @@ class BackingOut:
         """End the manoeuvre after the wait in a lay-by, also if the robot does not get there."""
         self._left = min(self._left, _WAIT_S)
 
-    def _lay_by(self, paths: PathGuide) -> complex | None:
-        """Return the last free place beside the track, on the right if there is a choice."""
+    def _lay_by(self, here: complex, nearest: HidingPlace, paths: PathGuide) -> complex | None:
+        """Return the last free place beside the track that leads away from a teammate, on the right if it can."""
         for later, point in pairwise(reversed(self._track)):
             right = -1j * self._aside * (later - point) / abs(later - point)
             for place in (point + right, point - right):
+                if math.cos(cmath.phase(place - here) - nearest.direction) > _TOWARDS:
+                    continue
                 ends = np.array([(point.real, point.imag), (place.real, place.imag)])
                 if math.dist(paths.nearest_free_point(ends[1]), ends[1]) < 0.1 and paths.sees(*ends):
                     return place

@@ -34,8 +34,25 @@ _SMOOTHING_S = 0.7  # of that turn, so that it does not zigzag between hiding pl
 _HEAD_ON = 0.2  # m off its course, within which it passes on the right
 
 
+class _Diversion:
+    """Drives to its `goal`, (3,) m, while it has one."""
+
+    def __init__(self, source: Source, cause: Hold, mission: MissionSource) -> None:
+        self.source = source
+        self._cause = cause
+        self._mission = mission
+        self.goal: Array | None = None
+
+    def intent(self) -> Intent | None:
+        return None if self.goal is None else Intent(steer=self._steer)
+
+    def _steer(self, situation: Situation) -> Override:
+        assert self.goal is not None
+        return Override(self._mission.travel(situation, self.goal), yields=False, cause=self._cause)
+
+
 class DeadSpotPilot:
-    """Call `observe` in each tick, after the systems have observed."""
+    """Add its `sources` to the robot's, and call `observe` in each tick, after the systems have observed."""
 
     def __init__(
         self,
@@ -45,8 +62,9 @@ class DeadSpotPilot:
         planner: PathPlanner,
         mission: MissionSource,
     ) -> None:
-        self.source = Source.DEAD_SPOT
-        self._mission = mission
+        self._lay_by = _Diversion(Source.LAY_BY, _BACKING, mission)
+        self._return = _Diversion(Source.DEAD_SPOT, _SEEKING, mission)  # to where it expects contact
+        self.sources = (self._lay_by, self._return)
         self._config = config
         self._rule = rule
         self._progress = progress
@@ -55,10 +73,7 @@ class DeadSpotPilot:
         self._home = None if home is None else np.array(home)  # m; without a start, where it first was in contact
         self._passing = 2.0 * config.vehicle.radius + _BERTH  # m between the centres
         self._backing = BackingOut(self._passing, config.period)
-        self._sought: Array | None = None  # m, where it expects contact
         self._turn = 0.0  # rad
-        self._goal: Array | None = None  # (3,) m, that place, or one at which it makes way
-        self._cause = _SEEKING
 
     def observe(self, context: TickContext, intents: list[Intent]) -> None:
         """`intents` are those of the systems, whether or not they drive."""
@@ -67,16 +82,15 @@ class DeadSpotPilot:
             self._home = context.reference
         is_cut_off = not contact.is_in_contact or self._is_beyond_coverage(context)
         if not is_cut_off or not (contact.must_return or any(each.awaits_log for each in intents)):
-            self._sought = None
-        elif self._sought is None:
-            self._sought = self._place_of_contact(context.reference)
+            self._return.goal = None
+        elif self._return.goal is None:
+            self._return.goal = self._place_of_contact(context.reference)
         (x, y, z), is_blocked = context.here.numbers, self._progress.report()[0] is Reason.BLOCKED
         if self._rule.pace == math.inf:  # the radio keeps it apart from all near robots, so right of way can take over
             self._backing.end_after_wait()
         self._backing.update(complex(x, y), is_blocked, self._rule.nearest, self._planner.guidance)
         lay_by = self._backing.goal
-        self._goal = self._sought if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
-        self._cause = _SEEKING if lay_by is None else _BACKING
+        self._lay_by.goal = None if lay_by is None else np.array((lay_by.real, lay_by.imag, z))
 
     def _is_beyond_coverage(self, context: TickContext) -> bool:
         """Return whether the robot misses the computers, or else all robots, where no access point reaches.
@@ -89,15 +103,8 @@ class DeadSpotPilot:
             return False
         if any(last[each] >= context.tick - 2 * config.max_age for each in expected):
             return False
-        reach = config.radio_range * (1.0 if self._sought is None else _WELL_COVERED)
+        reach = config.radio_range * (1.0 if self._return.goal is None else _WELL_COVERED)
         return all(math.dist(point, context.here.numbers[:2]) > reach for point in config.teammates.access_points)
-
-    def intent(self) -> Intent | None:
-        return None if self._goal is None else Intent(steer=self._steer)
-
-    def _steer(self, situation: Situation) -> Override:
-        assert self._goal is not None
-        return Override(self._mission.travel(situation, self._goal), yields=False, cause=self._cause)
 
     def steered(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, to give a possible teammate a wide berth, since the gap sets the speed."""

@@ -78,6 +78,7 @@ class DestinationQueue:
         self._origin: Array | None = None  # (2,) m, where the trip began
         self._inside: dict[int, int] = {}  # the robots that were in the corridor, and the last tick of that
         self._free = 0.0  # s for which this robot has waited although the destination was free
+        self._deferred = 0.0  # s for which it has waited for an unheard rival that was not there yet
         self._rank = 0  # robots ahead, when `place` was chosen
         self.awaits_turn = False
         self.place: Array | None = None
@@ -105,20 +106,12 @@ class DestinationQueue:
         return any(tick - since < self._stay or robot in self._rivals() for robot, since in self._occupants.items())
 
     def _keep_back(self, context: TickContext) -> int:
-        """Wait at a distance for rivals that cannot be heard, and return their number.
-
-        Two may come from opposite sides, so the one with the higher index also waits for a body that is merely near.
-        That may be any robot, so it does this for a limited time.
-        """
+        """Wait at a distance for rivals that cannot be heard, and return their number."""
         if self._robot.config.teammates is None:
             return 0
         here, point, passing = context.reference[:2], self._destination.position[:2], context.neighbours.widest + ROOM
         distance = math.dist(here, point)
-        users = self._unheard_rivals(context) if _OCCUPIES < distance < passing + _LOOKOUT else []
-        if users and not self._sees_a_body(context):
-            self._free += self._robot.config.period * (self.place is not None)
-            defers = min(users) < self._robot.config.index and self._free < _OVERDUE_S
-            users = users if defers and self._sees_a_body(context, is_wide=True) else []
+        users = self._unheard_users(context) if _OCCUPIES < distance < passing + _LOOKOUT else []
         if not users:
             self.place = None
         elif self.place is None:
@@ -138,8 +131,7 @@ class DestinationQueue:
         if users and self.place is None and distance > passing + _LOOKOUT:  # one that leaves will have gone by then
             users = [robot for robot in users if not _leaves(context, corridor, robot)]
         if not users and distance < passing + _LOOKOUT:
-            unheard = self._unheard_rivals(context)
-            users = unheard if unheard and self._sees_a_body(context) else []
+            users = self._unheard_users(context)
         self._free = 0.0 if users else self._free + self._robot.config.period * (self.place is not None)
         present = [robot for robot in places if robot not in context.neighbours.lost] if is_near else []
         nearer = [robot for robot in present if math.dist(places[robot], entrance) < distance]
@@ -182,13 +174,22 @@ class DestinationQueue:
         self._rank = rank
         self.has_queued = True
 
-    def _unheard_rivals(self, context: TickContext) -> list[int]:
-        """Return the rivals that may move although they are not heard."""
+    def _unheard_users(self, context: TickContext) -> list[int]:
+        """Return the rivals that are not heard, if the scans show that one of them may be at the destination.
+
+        Two may come from opposite sides, so the one with the higher index also waits for a body that is merely near.
+        That may be any robot, so it does this for a limited time.
+        """
         config, rivals = self._robot.config, () if self._robot.config.teammates is None else self._rivals()
-        return [robot for robot in rivals if context.neighbours.newest(robot) < context.tick - config.max_age]
+        unheard = [robot for robot in rivals if context.neighbours.newest(robot) < context.tick - config.max_age]
+        if not unheard or self._sees_a_body(context):
+            return unheard
+        self._deferred += config.period * (self.place is not None)
+        defers = min(unheard) < config.index and self._deferred < _OVERDUE_S
+        return unheard if defers and self._sees_a_body(context, is_wide=True) else []
 
     def _sees_a_body(self, context: TickContext, is_wide: bool = False) -> bool:
-        """Return whether the scans show a body at the destination, or in a wide area about a plain place."""
+        """Return whether the scans show a body at the destination, or in a wide area about it."""
         if is_wide not in self._lookouts:
             self._lookouts[is_wide] = StationLookout(self._robot, self._watched_area(context, is_wide))
         return self._lookouts[is_wide].sees_a_body(context)
@@ -200,7 +201,8 @@ class DestinationQueue:
                 context.neighbours.widest if is_wide else radius
             )
         way_in = centre_line(corridor)
-        return way_in.buffer(radius, cap_style="flat").union(shapely.get_point(way_in, 0).buffer(0.3))
+        entrance = shapely.get_point(way_in, 0).buffer(context.neighbours.widest + ROOM if is_wide else 0.3)
+        return way_in.buffer(radius, cap_style="flat").union(entrance)
 
 
 def _leaves(context: TickContext, corridor: ApproachCorridor, robot: int) -> bool:

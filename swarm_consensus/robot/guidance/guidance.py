@@ -106,7 +106,8 @@ class MotionGuidance:
         self._dead_spots: DeadSpotPilot | None = None
         if shield.filter.teammates is not None:
             self._dead_spots = DeadSpotPilot(config, shield.filter.teammates, self.progress, planner, mission)
-            intents.add(self._dead_spots)
+            for source in self._dead_spots.sources:
+                intents.add(source)
         self._pass_through = PassThrough(config, tracking.body.traits)
         self._pilot: PassagePilot | None = None
         if shield.filter.body is not None and shield.filter.body.uses_passages:

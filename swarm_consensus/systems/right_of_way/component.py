@@ -32,6 +32,7 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
+from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
 from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE, RankedTrip
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
@@ -67,7 +68,10 @@ class RightOfWay(SystemComponent):
         self._slowness = 1.0  # of the next part of its course, as `ZoneTraffic.slowness`
         self.grow()
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
-        self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance, robot.planner.budget)
+        points = () if config.teammates is None else config.teammates.access_points
+        coverage = RadioCoverage(points, config.radio_range) if points else None
+        paths = robot.planner
+        self._planner = PrioritisedPlanner(self._index, self._apart, paths.guidance, paths.budget, coverage)
         self._planner.known.prebuild()
         self._decision: Work[MotionPlan | None] | None = None  # the one whose searches have not ended
         self._began = 0  # tick at which the last decision began
@@ -226,7 +230,7 @@ class RightOfWay(SystemComponent):
         """Switch to the path planner's present map. The roadmap is kept if only the task has changed."""
         paths, known = self._robot.planner.guidance, self._planner.known
         if self._planner.paths is not paths:
-            self._planner = PrioritisedPlanner(self._index, self._apart, paths, known.budget)
+            self._planner = PrioritisedPlanner(self._index, self._apart, paths, known.budget, self._planner.coverage)
             new = self._planner.known
             if new.zones is known.zones and new.tiles.free.equals_exact(known.tiles.free, 0.0):
                 self._planner.known = known

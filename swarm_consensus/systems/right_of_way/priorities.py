@@ -22,6 +22,7 @@ from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.plan_field import PlanField
+from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
 from swarm_consensus.systems.right_of_way.ranking import THERE, RankedTrip
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex, tiles_of
@@ -79,10 +80,14 @@ class _Escape:
 class PrioritisedPlanner:
     """The planner of the robot with this `index`, whose minimum separation from its own kind is `apart`, m.
 
-    Its searches are charged to `budget`.
+    Its searches are charged to `budget`. If the shortest path lies within the `coverage`, they prefer to stay there.
     """
 
-    def __init__(self, index: int, apart: float, paths: PathGuide, budget: Budget) -> None:
+    def __init__(
+        self, index: int, apart: float, paths: PathGuide, budget: Budget, coverage: RadioCoverage | None = None
+    ) -> None:
+        self.coverage = coverage
+        self._is_covered = False  # the shortest path
         self._index = index
         self._cell = 0.5 * (apart + MARGIN)
         self.paths = paths
@@ -149,6 +154,7 @@ class PrioritisedPlanner:
         direct, is_whole = _within_horizon(direct, speed)
         direct = self.slowed(direct, speed)
         stays = is_whole and not trip.passes
+        self._is_covered = self.coverage is not None and self.coverage.includes(direct)
         if self._escape is not None and (yield from self._go_on_escaping(self._escape, trip, direct, speed, others)):
             return MotionPlan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
         self._escape = None
@@ -288,8 +294,10 @@ class PrioritisedPlanner:
     ) -> Work[Found | None]:
         """Return the result of `Search.fastest`."""
         yield from self._building(reserved.x, reserved.y)
-        search = Search(self._roadmap, field, reserved, speed)
-        return (yield from self.known.budget.paced(search.fastest(stays, bound)))
+        return (yield from self.known.budget.paced(self._new_search(field, reserved, speed).fastest(stays, bound)))
+
+    def _new_search(self, field: DistanceField, reserved: Reservations, speed: float) -> Search:
+        return Search(self._roadmap, field, reserved, speed, self.coverage if self._is_covered else None)
 
     def _reserve(
         self, start: tuple[float, float, float], rank: int, others: list[Other], shared: tuple[float, float] | None
@@ -445,7 +453,7 @@ class PrioritisedPlanner:
         if now >= escape.until:
             return False
         yield from self._building(x, y)
-        course = yield from self.known.budget.paced(Search(self._roadmap, field, bodies, speed).refuge(paths, ends))
+        course = yield from self.known.budget.paced(self._new_search(field, bodies, speed).refuge(paths, ends))
         if course is None or _is_at(direct[0], course[-1][1:], 0.1):
             return False
         overruled = self._reserve(direct[0], escape.rank, others, None)

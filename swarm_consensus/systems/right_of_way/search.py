@@ -12,6 +12,7 @@ from typing import Final
 
 import numpy as np
 
+from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
 from swarm_consensus.systems.right_of_way.slow_zones import slowed
@@ -70,10 +71,18 @@ class Found:
 class Search:
     """One search for a robot that moves at `speed`, m/s, from where and when `reserved` says.
 
-    Run either `fastest` or `refuge`, once.
+    Run either `fastest` or `refuge`, once. Both prefer to stay within a `coverage`.
     """
 
-    def __init__(self, roadmap: Roadmap, field: DistanceField, reserved: Reservations, speed: float) -> None:
+    def __init__(
+        self,
+        roadmap: Roadmap,
+        field: DistanceField,
+        reserved: Reservations,
+        speed: float,
+        coverage: RadioCoverage | None = None,
+    ) -> None:
+        self._coverage = coverage
         self._roadmap = roadmap
         self._field = field
         self._reserved = reserved
@@ -239,6 +248,8 @@ class Search:
             length = vertex.distance(other)
             duration = length / self._speed
             toll = field.toll(vertex, other, duration)
+            if self._coverage is not None:
+                toll += length * self._coverage.toll(other.x, other.y)
             if zones is not None:
                 delay = duration * (0.5 * (slowness + self._slowness(other.x, other.y)) - 1.0)  # a part of their toll
                 is_barred = zones.bars(vertex.x, vertex.y, other.x, other.y)

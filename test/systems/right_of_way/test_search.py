@@ -12,6 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.motion.planning.budget import Budget
+from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, RoadmapTiles, Vertex
 from swarm_consensus.systems.right_of_way.search import Found, Search
@@ -39,6 +40,19 @@ def _search(roadmap: Roadmap, start: tuple, goal: tuple, others: list[Trajectory
 def _nearest(one: Trajectory, other: Trajectory) -> float:
     times = np.arange(0.0, max(one[-1][0], other[-1][0]) + 0.1, 0.05).tolist()
     return min(math.dist(position_at(one, time), position_at(other, time)) for time in times)
+
+
+@pytest.mark.parametrize("side", [-1.0, 1.0])
+def test_detour_takes_the_side_with_radio_coverage(side: float) -> None:
+    """The shortest path is at the edge of the coverage, and the robot in the way is a little on the covered side."""
+    coverage, reserved = RadioCoverage([(0.0, 20.0 * side)], 20.7), Reservations(0.0, -3.0, 0.0)
+    assert coverage.includes(timed([[-3.0, 0.0], [3.0, 0.0]], 0.0, SPEED, math.inf))
+    reserved.add_disc(1, 0.0, 0.3 * side, 1.5, math.inf)
+    field = DistanceField(OPEN, OPEN.attach(3.0, 0.0), Vertex(-3.0, 0.0))
+    for given, expected in ((None, -side), (coverage, side)):
+        found = at_once(Search(OPEN, field, reserved, SPEED, given).fastest(True))
+        assert found.complete
+        assert max(expected * y for _, _, y in found.trajectory) > 1.0
 
 
 def test_robot_alone_takes_nearly_the_shortest_path_at_full_speed() -> None:

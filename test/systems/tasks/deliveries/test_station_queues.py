@@ -64,19 +64,18 @@ def test_a_robot_that_queues_in_a_dead_spot_returns_into_contact_in_time():
     until(sim, lambda state: state.positions[1, 0] < 3.0)
 
 
-@pytest.mark.release
-def test_robots_take_turns_at_a_station_in_a_dead_spot():
+def _station_in_a_dead_spot(a, b, access_points):
     amr = {"kind": "rover", "footprint_m": [0.89, 0.58], "speed_m_s": 1.2, "localisation_m": [0.05, 0]}
     stops = [{"place": "shelf", "stay_s": 5}]
-    world = {
+    return {
         "file_version": 1,
         "name": "dead_station",
         "bounds_m": [[0, 0], [14, 8]],
         "obstacles": [{"polygon_m": box(13, 3.5, 14, 4.5)}, {"polygon_m": box(0, 7.8, 14, 8)}],
         "places": [{"name": "shelf", "at_m": [12.35, 4], "heading_rad": 0, "within_m": 0.05, "approach_m": 1}],
         "vehicles": {"amr": amr | {"scanner": {"range_m": 12, "beams": 360}}},
-        "robots": [{"name": name, "vehicle": "amr", "position_m": at} for name, at in (("a", [5, 4]), ("b", [1, 4]))],
-        "radio": {"range_m": 6, "access_points_m": [[2, 4]]},
+        "robots": [{"name": name, "vehicle": "amr", "position_m": at} for name, at in (("a", a), ("b", b))],
+        "radio": {"range_m": 6, "access_points_m": access_points},
         "control": {"rate_hz": 10, "separation": "scanner"},
         "mission": {"behaviour": "tasks"},
         "agreement": {},
@@ -84,7 +83,25 @@ def test_robots_take_turns_at_a_station_in_a_dead_spot():
         "expect": {"contacts": 0},
         "duration_s": 110,
     }
+
+
+@pytest.mark.release
+def test_of_two_robots_that_reach_a_station_in_a_dead_spot_together_the_first_in_the_roster_enters():
+    world = _station_in_a_dead_spot([1, 7], [1.5, 1], [[3, 4]])
+    world["control"]["unheard_s"] = 300
+    world["vehicles"]["amr"]["scanner"] = {"range_m": 5, "beams": 180, "rate_hz": 5}
     sim = Simulation(world)
+    until(sim, lambda state: (state.positions[:, 0] > [1.1, 1.6]).all())
+    sim._engine.radio_cut = frozenset({0})
+    for robot in (0, 1):
+        while np.hypot(*(sim.state.positions[robot, :2] - [12.35, 4])) > 0.1:
+            sim.step()
+            assert np.hypot(*np.diff(sim.state.positions[:, :2], axis=0)[0]) > 1.74  # their separation
+
+
+@pytest.mark.release
+def test_robots_take_turns_at_a_station_in_a_dead_spot():
+    sim = Simulation(_station_in_a_dead_spot([5, 4], [1, 4], [[2, 4]]))
     until(sim, lambda state: state.positions[0, 0] > 12.3)
     until(sim, lambda state: state.positions[0, 0] < 11.5)
     assert np.hypot(*(sim.state.positions[1, :2] - [11.35, 4])) > 1.74  # their separation, from the entrance
