@@ -49,8 +49,8 @@ def test_detour_takes_the_side_with_radio_coverage(side: float) -> None:
     assert coverage.includes(timed([[-3.0, 0.0], [3.0, 0.0]], 0.0, SPEED, math.inf))
     reserved.add_disc(1, 0.0, 0.3 * side, 1.5, math.inf)
     field = DistanceField(OPEN, OPEN.attach(3.0, 0.0), Vertex(-3.0, 0.0))
-    for given, expected in ((None, -side), (coverage, side)):
-        found = at_once(Search(OPEN, field, reserved, SPEED, given).fastest(True))
+    for covered, expected in ((None, -side), (coverage, side)):
+        found = at_once(Search(OPEN, field, reserved, SPEED, covered).fastest(True))
         assert found.complete
         assert max(expected * y for _, _, y in found.trajectory) > 1.0
 

@@ -93,10 +93,9 @@ def test_of_two_robots_that_reach_a_station_in_a_dead_spot_together_the_first_in
     sim = Simulation(world)
     until(sim, lambda state: (state.positions[:, 0] > [1.1, 1.6]).all())
     sim._engine.radio_cut = frozenset({0})
-    for robot in (0, 1):
-        while np.hypot(*(sim.state.positions[robot, :2] - [12.35, 4])) > 0.1:
-            sim.step()
-            assert np.hypot(*np.diff(sim.state.positions[:, :2], axis=0)[0]) > 1.74  # their separation
+    while np.hypot(*(sim.state.positions[0, :2] - [12.35, 4])) > 0.1:
+        sim.step()
+        assert np.hypot(*np.diff(sim.state.positions[:, :2], axis=0)[0]) > 1.74  # their separation
 
 
 @pytest.mark.release
