@@ -13,6 +13,7 @@ from itertools import pairwise
 import numpy as np
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
+from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace
 
 FOLLOWING = 1.2  # m of gap, that the robot lets open before it follows one that backs out at full pace
@@ -22,6 +23,7 @@ _SECOND_S = 20.0  # after which the other robot backs out
 _AHEAD, _BESIDE_S = 0.9, 8.0  # rad off its course, beyond which a robot waits this much longer: it may be a door post
 _WAIT_S = 12.0  # in the lay-by
 _TOWARDS = 0.2  # cosine of the least angle between the way to a lay-by and a teammate
+_STUCK_S = 15.0  # without progress towards a lay-by, after which the robot waits where it is
 _LONGEST_S = 90.0  # of the whole manoeuvre
 _SPACING, _KEPT = 0.5, 60  # m between the points of the robot's track, and their number
 
@@ -34,6 +36,7 @@ class BackingOut:
         self._period = period
         self._track: deque[complex] = deque(maxlen=_KEPT)
         self._jammed = 0.0  # s
+        self._watch = ProgressWatch(_SPACING)  # of the way to the lay-by
         self._left = 0.0  # s until it goes on
         self.goal: complex | None = None
         self.course = 0.0  # rad, in which the robot wants to go; its owner sets it
@@ -43,7 +46,9 @@ class BackingOut:
         if not self._track or abs(here - self._track[-1]) > _SPACING:
             self._track.append(here)
         if self.goal is not None:
-            if abs(here - self.goal) < _SPACING:
+            self._watch.elapse(self._period)
+            self._watch.move((here.real, here.imag, 0.0))
+            if abs(here - self.goal) < _SPACING or self._watch.idle > _STUCK_S:
                 self.end_after_wait()
             self._left -= self._period
             self.goal = self.goal if self._left > 0.0 else None
@@ -57,6 +62,7 @@ class BackingOut:
         if self._jammed > patience + _BESIDE_S * (math.cos(nearest.direction - self.course) < math.cos(_AHEAD)):
             self.goal = self._lay_by(here, nearest, paths)
             self._left = _LONGEST_S
+            self._watch.restart()
             self._jammed = 0.0
 
     def end_after_wait(self) -> None:

@@ -19,7 +19,6 @@ import shapely
 
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.corridor import HALF_WIDTH, MOUTH
 from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.liveness import Liveness
@@ -51,11 +50,6 @@ _STUCK_S = 3.0
 _PACE = 0.95  # share of the steady speed at which the setpoint moves, so that the vehicle can catch up
 _PLACED = Hold(Reason.NO_QUORUM, "joining: waiting until no robot relies on its earlier position")
 _DOUBTFUL = Hold(Reason.BLOCKED, "stopped: the log has not confirmed its version of the site; restore the radio")
-
-
-def _is_in_approach(config: SafetyConfig, point: complex) -> bool:
-    places = [(each.length, *each.coordinates(point.real, point.imag)) for each in config.corridors]
-    return any(-length - MOUTH < ahead < MOUTH and abs(left) < HALF_WIDTH for length, ahead, left in places)
 
 
 class TeammateRule:
@@ -183,8 +177,8 @@ class TeammateRule:
         roster, here, hidden = self._config.roster, complex(peers.here.x, peers.here.y), self._model.hidden
         if self.nearest is not None:
             gap, direction, is_in_sight = self.nearest
-            # At a station it cannot make way, so the other robot needs a gap too, and may measure less.
-            gap -= _STANDOFF + (hidden if is_in_sight and _is_in_approach(self._config, here) else 0.0)
+            # The other robot needs a gap too, and may measure less. So may this one, once the other has turned.
+            gap -= _STANDOFF + (hidden if is_in_sight else 0.0)
             into.add(math.cos(direction), math.sin(direction), 0.0, 0.0, gain * max(gap, 0.0), TEAMMATES)
         for robot in peers.silent.departed:
             place = peers.liveness.parked_at(robot)

@@ -41,6 +41,7 @@ class ZoneRetreat:
         self._watch = ProgressWatch(_THERE, 2.0 * _THERE)
         self._deadlocked = 0.0  # s
         self._met = -math.inf  # last tick at which it shut another robot in
+        self._has_resumed = False  # it has given up a retreat since it last entered a zone; twice could be for ever
         self._parked_at: Array | None = None  # (2,) m, the place that it has left for others
         self._vacated: frozenset[int] = frozenset()  # the zones of that place
         self._last_left = np.full(2, np.inf)  # m, that place, also after it has returned
@@ -63,7 +64,11 @@ class ZoneRetreat:
         remaining = 0.0 if way is None or context.corridor else float(length(np.diff(way, axis=0)).sum())
         is_awaited = any(map(leases.is_awaited, occupied))
         holds_more = bool(occupied) and any(map(leases.is_awaited, self._access.held))  # an airlock's second door
-        holds_up = is_awaited or holds_more or self.is_active or self._shuts_in(context)
+        shuts_in = self._shuts_in(context)
+        if self.is_active and waits and not (occupied or shuts_in or self._has_resumed) and self._parked_at is None:
+            self.is_active = False  # the other robot has got past it
+            self._has_resumed = True
+        holds_up = is_awaited or holds_more or self.is_active or shuts_in
         if not holds_up or waits or self.stands_aside or remaining < _THERE or self._access.is_opening:
             self._watch.restart()
         self._watch.elapse(self._period)
@@ -83,6 +88,7 @@ class ZoneRetreat:
         if occupied and not self._is_inside and not self.is_active:
             self._before = self._outside
             self._passed = set()
+            self._has_resumed = False
         is_back = self.is_active and math.dist(here, self._exit(here)) < _THERE
         if not occupied and (is_back or (self._is_inside and self._parked_at is None)):
             self._passed = set() if self.is_active else self._passed
