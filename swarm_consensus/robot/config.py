@@ -81,6 +81,7 @@ class AgentConfig(SafetyConfig):
     computers: tuple[int, ...] = ()  # indices of the members that count in every quorum, but have no body or position
     joint: tuple[SafetyConfig, ...] = ()  # during an update of the site: the configurations of both versions
     site_revision: int = 0  # how often the site has been replaced since the robot's start
+    limits_linked_travel: bool = False  # all robots whose frames it uses keep to a `linked_travel` below 2 `max_age`
 
     @property
     def dims(self) -> int:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from typing import Final
 
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
@@ -11,6 +12,8 @@ from swarm_consensus.safety.teammate_model import TeammateModel
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
+
+_LINKED_TRAVEL: Final = 6.0  # m, for which the region around a lost robot is small enough
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,6 +113,14 @@ class SafetyConfig:
     computers: tuple[int, ...]
     joint: tuple[SafetyConfig, ...]
     site_revision: int
+    limits_linked_travel: bool
+
+    def linked_travel(self, robot: int) -> int:
+        """Return how far a robot travels beyond the last grant of a linked robot, in ticks at its speed limit."""
+        if not self.limits_linked_travel:
+            return 2 * self.max_age
+        ticks = math.ceil(_LINKED_TRAVEL / (self.roster[robot].speed * self.period))
+        return min(max(ticks, self.max_age), 2 * self.max_age)
 
     @property
     def is_computer(self) -> bool:

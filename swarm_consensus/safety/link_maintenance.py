@@ -80,15 +80,16 @@ class LinkMaintenance:
                 return robot
         return None
 
-    def unanswered(self, lease: Lease, tick: int) -> int | None:
-        """Return a linked robot that has not heard this one for too long, or None.
+    @property
+    def advertised(self) -> tuple[int, ...]:
+        """The links that others may know of. A dropped link counts until a frame without it has been heard."""
+        return (*self.maintained, *self._parting) if self._parting else self.maintained
 
-        The others rely on this stop for each link that they know of. A dropped link therefore counts until a frame
-        without it has been heard.
-        """
+    def unanswered(self, lease: Lease, tick: int) -> int | None:
+        """Return a robot of an `advertised` link that has not heard this one for too long, or None."""
         if self._parting:
             self._parting = {robot: at for robot, at in self._parting.items() if not lease.is_granted_by(robot, at)}
-        for robot in (*self.maintained, *self._parting) if self._parting else self.maintained:
+        for robot in self.advertised:
             if not lease.is_granted_by(robot, tick - 2 * self._max_age):
                 return robot
         return None

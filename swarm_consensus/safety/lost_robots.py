@@ -102,7 +102,7 @@ class LostRobots:
         if departed is not None:
             return max(departed - int(state), 0)
         links = self._advertisements.links_of(robot, (last - 1) // self._max_age)
-        lease = 2 * self._max_age if links & self._lease.witnesses(robot, 0) else self._lost_after
+        lease = config.linked_travel(robot) if links & self._lease.witnesses(robot, 0) else self._lost_after
         timeout: int = math.ceil(peer.silence * config.rate)  # its vehicle may keep the last command this long
         return int(last - state + lease) + 2 + timeout
 

@@ -306,9 +306,13 @@ class Shield:
 
     def travel_limit(self) -> float:
         """Return the speed at which the robot's unacknowledged `travel` stays within what the others assume, m/s."""
-        if self._is_blind or self._other_landed or self.territories.holds or self.filter.teammates is not None:
+        if self._is_blind or self.territories.holds or self.filter.teammates is not None:
             return math.inf
-        return self._odometer.speed_limit(self._tick, self.peers.places, self.peers.lease, self.peers.margins.contact)
+        odometer, peers = self._odometer, self.peers
+        limit = odometer.linked_limit(self._tick, peers.lease, peers.links.advertised) if odometer.is_fast else math.inf
+        if self._other_landed:
+            return limit
+        return min(limit, odometer.speed_limit(self._tick, peers.places, peers.lease, peers.margins.contact))
 
     @property
     def _is_blind(self) -> bool:

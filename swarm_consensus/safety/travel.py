@@ -12,6 +12,8 @@ the separation constraint: a certificate implies u <= D - S, and the fallback do
 outside the region in which the lost robot has stopped (`farthest_travel`), and the fallback lets it back away.
 
 If either robot can land by itself, the first D is the horizontal distance, or S if that is more.
+
+A fast robot also keeps u within `SafetyConfig.linked_travel` for each of its links, with `Odometer.linked_limit`.
 """
 
 from __future__ import annotations
@@ -45,7 +47,9 @@ class Odometer:
         self._stride: float = me.speed * config.period  # m, longest step
         self._ahead: float = config.period + me.silence  # s, for which the vehicle may keep one command
         self._longest: float = me.speed * self._ahead  # m, on one command
-        self._shortest: float = 2 * config.max_age * self._stride  # m, in the shortest lease that the others assume
+        self._linked: i64 = config.linked_travel(config.index)  # ticks
+        self._shortest: float = float(self._linked) * self._stride  # m, the least travel that the others assume
+        self.is_fast: bool = self._linked < 2 * config.max_age  # otherwise the lease alone keeps it within that
         self._ticks = vec[i64]([NEVER for _ in range(self._window)])  # of the steps, as a ring
         self._lengths = vec[float]([0.0 for _ in range(self._window)])  # m
         self._newest: i64 = 0  # its index
@@ -99,6 +103,17 @@ class Odometer:
                 allowed = min(allowed, left)
             robot += 1
         return max(allowed, 0.0) / self._ahead
+
+    def linked_limit(self, tick: i64, lease: Lease, links: tuple[int, ...]) -> float:
+        """Return the speed that keeps u within the bound for the robots of some links, m/s."""
+        granted = tick
+        for robot in links:
+            granted = min(granted, lease.granted[robot])
+        if tick - granted <= self._linked:
+            return math.inf
+        self._by_quorum = max(self._by_quorum, tick - self._window)
+        self._follow_quorum(tick, lease)
+        return max(self._shortest + self._longest - self._since(max(granted, self._by_quorum)), 0.0) / self._ahead
 
     def _left(self, granted: i64, places: KnownPlaces, robot: i64, least: float) -> float:
         """Return the travel that is left, m, from a lower bound on D at the granted tick.

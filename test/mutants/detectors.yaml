@@ -46,6 +46,7 @@ a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_dron
 a drone limits its travel by the distance in space: test/safety/test_columns.py::test_drone_that_is_not_heard_travels_less_than_its_horizontal_distance_from_a_rover
 a drone that is cut off does not descend: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
 a drone without a radio travels any distance: test/safety/test_shield_rules.py::test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region_that_the_others_assume
+a fast robot uses its whole lease: test/safety/test_motion_lease.py::test_a_fast_robot_stays_in_its_smaller_region[seeds0]
 a fleet restarts without a joiner: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
 a fleet restarts without a majority: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
 a forged frame is accepted: test/network/test_seal.py::test_no_bit_may_change_and_no_byte_may_be_missing[identity]

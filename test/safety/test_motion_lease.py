@@ -45,7 +45,19 @@ def frame_of(shield, tick, rng, relays):
     return DecodedFrame(Heard(*beacon, messages, peers.links.anchor))
 
 
-def farthest_out(seed):
+def fast_row(count):
+    """Rovers at 20 m/s, whose travel beyond a linked robot's grant is limited to half of what the lease allows."""
+    robots = [{"name": f"r{i}", "vehicle": "fast", "position_m": [0, 30 * i]} for i in range(count)]
+    keys = {"vehicles": {"fast": {"kind": "rover", "like": "rover", "speed_m_s": 20, "tracking_m": 4}}, "agreement": {}}
+    world = small_world(robots=robots, bounds_m=[[-99, -99], [999, 299]], control=CONTROL | {"redundancy": 1}, **keys)
+    world["control"]["margin_m"] = 2.0
+    scenario = parse_values(world | {"radio": {"range_m": 2000}})
+    configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)))
+    assert configs[0].linked_travel(0) == configs[0].max_age
+    return configs
+
+
+def farthest_out(seed, is_fast=False):
     """Drive shields east on a radio whose directed links come and go at random.
 
     Return how far a robot ever was outside the region in which a moving robot assumed it, m, and how often a moving
@@ -53,7 +65,8 @@ def farthest_out(seed):
     """
     rng = np.random.default_rng(seed)
     count = int(rng.integers(2, 7))
-    shields = [Shield(config, PeerTable(config, 0)) for config in row(count, redundancy=seed % 2)]
+    configs = fast_row(count) if is_fast else row(count, redundancy=seed % 2)
+    shields = [Shield(config, PeerTable(config, 0)) for config in configs]
     for shield in shields:
         shield.reset(tuple(shield.config.start.tolist()), None, None)
     works, arriving, out, assumed = np.ones((count, count), bool), {}, -math.inf, 0
@@ -67,7 +80,7 @@ def farthest_out(seed):
         for shield in shields:
             shield.observe(tick, shield.setpoint)
             shield.supervise(tick > 3, None)
-            shield.step(MotionRequest((0.5, 0.0, 0.0)), None, SetpointFollower())
+            shield.step(MotionRequest((20.0 if is_fast else 0.5, 0.0, 0.0)), None, SetpointFollower())
         for sender, shield in enumerate(shields):
             frame, peers = frame_of(shield, tick, rng, relays=seed % 3 > 0), shield.peers
             for to in np.flatnonzero(works[sender]).tolist():
@@ -86,6 +99,15 @@ def farthest_out(seed):
 @pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 70), marks=pytest.mark.slow)])
 def test_every_robot_stays_in_the_region_that_a_moving_robot_assumes(seeds):
     out, assumed = zip(*map(farthest_out, seeds), strict=True)
+    assert max(out) <= 1e-9
+    assert sum(assumed) > 20 * len(seeds)
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seeds", [range(10), range(10, 70)])
+def test_a_fast_robot_stays_in_its_smaller_region(seeds):
+    out, assumed = zip(*[farthest_out(seed, is_fast=True) for seed in seeds], strict=True)
     assert max(out) <= 1e-9
     assert sum(assumed) > 20 * len(seeds)
 

@@ -351,6 +351,12 @@ a placement is not checked:
   new: self._odometer
   origin: docs/specification/guarantees.md
   guarantee: S2
+a fast robot uses its whole lease:
+  file: safety/shield.py
+  old: if odometer.is_fast else math.inf
+  new: if False else math.inf
+  origin: docs/specification/guarantees.md
+  guarantee: S2
 a placement ignores position errors:
   file: safety/peer_table.py
   old: 'if not (self.is_uncertain[robot] or self.places.lands[robot]):'
