@@ -35,6 +35,7 @@ from sitl.real_time import two_sorties
 from sitl.steps import Start, airborne, arrive, boot, land, sortie
 from sitl.sudden_stops import sudden_stops
 from sitl.survey import survey
+from sitl.windy_survey import windy_survey
 
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.safety.reasons import Reason
@@ -277,6 +278,8 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_corridors": partial(corridors, kind=Px4),
     "survey": partial(survey, kind=ArduCopter),
     "pictures": partial(photograph, kind=ArduCopter),
+    "windy_survey": partial(windy_survey, kind=ArduCopter),
+    "px4_windy_survey": partial(windy_survey, kind=Px4),
     "pictures_against_auto": against_auto,
     **{f"stops_{speed}": partial(sudden_stops, kind=ArduCopter, speed=speed) for speed in (3, 8, 12)},
     **{f"px4_stops_{speed}": partial(sudden_stops, kind=Px4, speed=speed) for speed in (3, 8, 12)},

@@ -32,6 +32,8 @@ FIELDS = {  # world-file key: attribute of the model
 }
 # Tracking error per metre by which a stopping distance is shorter or longer than a preset's. Wind does not shrink.
 _ERROR_PER_M = {"rover": (2.0 / 7.0, 0.15), "multirotor": (0.0, 0.08)}
+CALM = 4.0  # m/s, the wind in which the multirotors of the presets have flown
+_ERROR_IN_WIND = 0.4  # m per m/s beyond that
 RECTANGLE_ERROR = 0.05  # m, default position error of a rectangle: in a passage, no tracking error bound covers it
 
 
@@ -50,10 +52,11 @@ def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
     return _derived(described, scenario.control.rate_hz, noisy)
 
 
-def tracking_for(model: VehicleModel, preset: VehicleModel, speed: float) -> float:
-    """Return a preset's tracking error bound, m, adapted to the stopping distance of a model from a speed in m/s."""
+def tracking_for(model: VehicleModel, preset: VehicleModel, speed: float, wind: float = 0.0) -> float:
+    """Return a preset's tracking error bound, m, adapted to a model's stopping distance at a speed, and a wind; m/s."""
     longer = model.stopping(speed) - preset.stopping(preset.speed)
-    return math.ceil(round(100.0 * (preset.tracking + _ERROR_PER_M[model.kind][longer > 0.0] * longer), 6)) / 100.0
+    bound = preset.tracking + _ERROR_PER_M[model.kind][longer > 0.0] * longer + _ERROR_IN_WIND * max(wind - CALM, 0.0)
+    return math.ceil(round(100.0 * bound, 6)) / 100.0
 
 
 @lru_cache(maxsize=256)

@@ -448,7 +448,9 @@ class Sortie(Strict, frozen=True):
     barometer_drift_m: ErrorBound = 0.0  # largest change of the altitude error
     placement_error_m: ErrorBound = 0.0  # each drone starts within this radius of its position_m
     wind_m_s: tuple[Speed, Speed] = (0.0, 0.0)  # wind, east and north; it carries a drone without a position estimate
-    flight_time_s: Positive = 1200.0  # motor time on a full battery; a drone with an empty one falls
+    airspeed_m_s: Annotated[float, Meta(ge=1.0, le=100.0)] | None = None  # at a tilt of 30 degrees; default: no drag
+    flight_time_s: Positive = 1200.0  # time of hovering in calm air on a full battery; a drone with an empty one falls
+    drain_ratio: Annotated[float, Meta(ge=1.0, le=10.0)] = 1.0  # the charge falls this much faster at 0 than when full
     faults: list[SortieFault] = []  # faults of vehicles, autopilots and drivers
 
 

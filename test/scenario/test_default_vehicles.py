@@ -106,6 +106,13 @@ def test_check_lists_the_assumed_values_unless_the_vehicle_is_a_preset_or_measur
     assert not assumed(ROVER | {"lag_s": 0.2, "braking_m_s2": 1, "silence_s": 0.3, "tracking_m": 0.1})
 
 
+def test_a_drone_in_strong_wind_gets_a_warning_whose_repair_removes_it() -> None:
+    drone, windy = {"kind": "multirotor", "like": "copter_450"}, {"sortie": {"wind_m_s": [0, 7]}}
+    [warning] = speed_warnings(parse_values(world(drone) | windy))
+    assert "give it 'tracking_m: 1.7'" in warning  # 0.5 + 0.4 (7 - 4)
+    assert not [*speed_warnings(parse_values(world(drone | {"tracking_m": 1.7}) | windy))]
+
+
 def test_a_preset_at_a_higher_speed_gets_a_warning_whose_repair_removes_it() -> None:
     faster = {"kind": "rover", "like": "turtlebot", "speed_m_s": 0.9}
     [warning] = speed_warnings(parse_values(world(faster)))

@@ -36,10 +36,10 @@ COVERED = 0.99
 HOME = 4.0  # m
 
 
-def vehicle(kind: Kind, speed: float) -> dict[str, Any]:
-    """Return the autopilot's preset for a speed, m/s, with the tracking error bound that `swarm check` asks for."""
+def vehicle(kind: Kind, speed: float, wind: float = WIND) -> dict[str, Any]:
+    """Return the autopilot's preset with the tracking error bound that `swarm check` asks for; both in m/s."""
     preset = presets()[kind.preset]
-    bounds = {"tracking_m": tracking_for(preset, preset, speed), "localisation_m": [2.5, 1.5]}
+    bounds = {"tracking_m": tracking_for(preset, preset, speed, wind), "localisation_m": [2.5, 1.5]}
     return {"kind": "multirotor", "like": kind.preset, "speed_m_s": speed, **bounds}
 
 

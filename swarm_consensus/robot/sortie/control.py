@@ -333,7 +333,8 @@ class SortieControl:
             here = self._shield.setpoint
             x, y = self._pad.place or (here[0], here[1])
             way = self._site.way_to(context.reference, (x, y))
-            self._endurance.update(tick * config.period, charge, here, (x, y, self._pad.cruise), way)
+            tilt = None if context.odometry is None else context.odometry.orientation
+            self._endurance.update(tick * config.period, charge, here, (x, y, self._pad.cruise), way, tilt)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
         must_land = inputs.unfit is not None and inputs.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
@@ -377,7 +378,9 @@ class SortieControl:
             self.cause = Hold(Reason.NO_QUORUM, f"{what}: the majority has left")
         else:
             self.cause = self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
-        landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self._pad.ground, self._pad.top)
+        pad = self._pad
+        lowest = pad.cruise if self._config.vehicle.trails and not self._config.anywhere else math.inf
+        landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), pad.ground, pad.top, lowest)
         self._site.review(context.neighbours, context.reference, False, landing.returns)
         return landing
 

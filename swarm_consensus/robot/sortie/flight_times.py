@@ -10,8 +10,8 @@ from swarm_consensus.safety.terrain import Terrain, ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 
-MARGIN: Final = 1.1  # factor on the duration of a return, for which a drone keeps charge
-DELAY_S: Final = 15.0  # for which it also keeps charge, since other drones may be in its way
+MARGIN: Final = 1.05  # factor on the duration of a return, for which a drone keeps charge
+DELAY_S: Final = 25.0  # for which it also keeps charge, since other drones may be in its way
 _CRUISE: Final = 0.9  # share of its speed that a drone keeps on a long way
 _COLUMN: Final = 0.5  # m/s, at which an autopilot lands
 _HANDOVER_S: Final = 5.0  # between the swarm and the autopilot, at either end of a flight
@@ -31,16 +31,20 @@ class FlightTimes:
         """Return the time for a length in the plane with a rise, m, at up to a speed, m/s; s."""
         return max(math.hypot(length, rise) / speed, rise / CLIMB, -rise / SINK)
 
-    def outward(self, pad: Vector, place: Vector, length: float) -> float:
-        """Return the time from the take-off to a place, s. `pad` has the start altitude, and the way a `length`; m."""
+    def outward(self, pad: Vector, place: Vector, length: float, speed: float) -> float:
+        """Return the time from the take-off to a place, s, at a speed, m/s.
+
+        `pad` has the start altitude, and the way a `length`; m.
+        """
         climb = pad[2] - ground_at(self._terrain, pad[0], pad[1])
-        way, altitude = self._way(pad, place, length, self.speed, place[2])
+        way, altitude = self._way(pad, place, length, speed, place[2])
         rest = self.over_slope(0.0, place[2] - altitude, self.speed)
         return _HANDOVER_S + self.over_slope(0.0, climb, self.speed) + way + rest
 
     def homeward(self, here: Vector, pad: Vector, length: float, speed: float) -> float:
-        """Return the time from a place to the touchdown, s, at a speed, m/s. The rest is as for `outward`."""
+        """Return the time from a place to the touchdown, s. The arguments are as for `outward`."""
         way, altitude = self._way(here, pad, length, speed, max(here[2], pad[2]))
+        altitude -= SINK * min(max(altitude - pad[2], 0.0) / CLIMB, length / self.speed)  # on the way
         descent = max(altitude - ground_at(self._terrain, pad[0], pad[1]) - self._column, 0.0)
         return way + descent / min(SINKING * self.speed, SINK) + _HANDOVER_S + self._column / _COLUMN
 

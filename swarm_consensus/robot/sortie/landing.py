@@ -23,6 +23,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.sortie.life_cycle import LifeCycleInputs
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.vehicle import CLIMB
 from swarm_consensus.utilities.arrays import Array
 
 # Seconds without progress after which a drone does the following:
@@ -50,6 +51,9 @@ class Landing:
 
     `place` is the preferred spot with the altitude of the approach, m; `site` chooses the actual spot. `ground` is the
     height of the body's centre at rest above the terrain, and `top` that of the column's upper end, m.
+
+    A return descends to the altitude `lowest`, m, on the way. It stays above the steepest climb from there at full
+    speed, so it passes no lower over the surroundings of the pad than a drone that leaves.
     """
 
     def __init__(
@@ -61,11 +65,14 @@ class Landing:
         place: tuple[float, float, float],
         ground: float,
         top: float,
+        lowest: float = math.inf,
     ) -> None:
         self._config = config
         self._geofence = geofence
         self._site = site
         self._altitude = place[2]
+        self._lowest = lowest
+        self._slope: float = CLIMB / config.roster[config.index].speed
         self._ground = ground
         self._top = top
         self._resting = 0  # ticks on the ground
@@ -95,6 +102,8 @@ class Landing:
             self.phase = self._next(context, inputs.vehicle is not None)
             self.returns = False
         self.is_forced = self.is_forced and cut_off and self.phase is LandingPhase.APPROACH
+        if self.returns and here.z - self._lowest >= self._slope * off:
+            self._altitude = self._lowest
 
     def _review(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool) -> None:
         """Update the landing spot, and apply the timeouts for a lack of progress."""
@@ -134,6 +143,7 @@ class Landing:
         if self.phase is not LandingPhase.SINK:
             return LandingPhase.DOWN if here.z <= ground else self.phase
         is_low = max(here.z, here.w) <= self._column_top(here.x, here.y) + NEAR
+        is_low = is_low and not (odometry is not None and odometry.velocity[2] > NEAR)  # it would rise above its tail
         if is_low and math.hypot(here.x - here.u, here.y - here.v) < _UPRIGHT:
             return LandingPhase.RESERVE if model.trails else LandingPhase.DOWN
         return self.phase

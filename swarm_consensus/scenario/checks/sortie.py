@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 
 from swarm_consensus.errors import nearest
@@ -11,6 +12,7 @@ from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.roster import names_of
 
 LEAST_SILENCE = 0.3  # s, the shortest command timeout that the MAVLink driver accepts
+_HEADWAY = 1.0  # m/s, the least speed over the ground against the wind
 
 _KIND_OF_FIELD = {
     "charge": "low_battery",
@@ -42,6 +44,11 @@ def sortie_problems(scenario: Scenario) -> Iterator[str]:
     least, most = sortie.gnss_error_m
     if least > most:
         yield f"sortie.gnss_error_m is [{least:g}, {most:g}], the smaller magnitude must come first: swap them"
+    if sortie.airspeed_m_s is not None and (wind := math.hypot(*sortie.wind_m_s)) > sortie.airspeed_m_s - _HEADWAY:
+        yield (
+            f"sortie.wind_m_s is {wind:.3g} m/s, must be at most {sortie.airspeed_m_s - _HEADWAY:g}, which is "
+            f"{_HEADWAY:g} below sortie.airspeed_m_s: a drone could not fly home against it"
+        )
     for index, fault in enumerate(sortie.faults):
         yield from _robot_problems(f"sortie.faults[{index}]", fault, scenario)
         yield from _field_problems(f"sortie.faults[{index}]", fault)

@@ -10,7 +10,7 @@ import shapely
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
-from swarm_consensus.robot.presets import presets
+from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.clearances import uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
@@ -18,7 +18,7 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import SPENT
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
 from swarm_consensus.scenario.checks.paths import SiteConfig
-from swarm_consensus.scenario.models import FIELDS, ahead_at, fastest, model_of, speed_of_rest, tracking_for
+from swarm_consensus.scenario.models import CALM, FIELDS, ahead_at, fastest, model_of, speed_of_rest, tracking_for
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import link_length, separation, start_gap
 from swarm_consensus.utilities.arrays import length
@@ -127,10 +127,17 @@ def _assumed(name: str, vehicle: Vehicle | None, model: VehicleModel) -> Iterato
 
 
 def speed_warnings(scenario: Scenario) -> Iterator[str]:
-    """Warn of vehicles that take the tracking error bound from a preset with a shorter stopping distance."""
+    """Warn of vehicles whose assumed tracking error bound is for a shorter stopping distance, or for less wind."""
+    wind = 0.0 if scenario.sortie is None else math.hypot(*scenario.sortie.wind_m_s)
     for name, speed in fastest(scenario).items():
         vehicle, model = scenario.vehicles.get(name), model_of(scenario, name)
-        if vehicle is not None and vehicle.like is not None and vehicle.tracking_m is None:
+        if model.dims == 3 and model.trails and wind > CALM and (vehicle is None or vehicle.tracking_m is None):
+            preset = presets()[name if vehicle is None else vehicle.like or CAUTIOUS[model.kind]]
+            yield (
+                f"sortie.wind_m_s is {wind:.3g} m/s, in which a {name} may exceed its tracking_m of {model.tracking:g};"
+                f" give it 'tracking_m: {tracking_for(model, preset, speed, wind):g}', or run 'swarm calibrate' in wind"
+            )
+        elif vehicle is not None and vehicle.like is not None and vehicle.tracking_m is None:
             needed = tracking_for(model, presets()[vehicle.like], speed)
             if needed > model.tracking + _TOLERANCE:
                 yield (

@@ -259,7 +259,7 @@ class MavlinkEndpoint:
 
     def _attitude(self) -> MavlinkMessage:
         state = self._state
-        x, y, z, w = state[3:7]
+        x, y, z, w = self._firmware.air.tilted(state[3:7])
         return MavlinkMessage(
             mavpackettype="ATTITUDE_QUATERNION",
             q1=_HALF * (w + z),

@@ -12,6 +12,7 @@ import numpy as np
 
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Sortie
+from swarm_consensus.simulation.autopilots.air import Air
 from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits, LocalFrame, SensorDrift
 from swarm_consensus.simulation.physics.ground import TOUCHING, resting_height
 from swarm_consensus.utilities.arrays import Vector
@@ -86,6 +87,12 @@ def limited(velocity: Vector, horizontal: float, up: float, down: float) -> Vect
     return x, y, min(max(z, -down), up)
 
 
+def _drain(sortie: Sortie, charge: float) -> float:
+    """Return how fast a state of charge falls in a hover, 1/s. With age, that grows with the square of what is used."""
+    root = math.sqrt(sortie.drain_ratio - 1.0)
+    return (1.0 + (root * (1.0 - charge)) ** 2) * (math.atan(root) / root if root else 1.0) / sortie.flight_time_s
+
+
 class MavlinkMessage(SimpleNamespace):
     """Mimics a pymavlink message: the name is in ``mavpackettype``, and the fields are attributes."""
 
@@ -147,6 +154,7 @@ class Firmware(ABC):
         self, sortie: Sortie, model: VehicleModel, zero: GeoPlace, period: float, rng: np.random.Generator
     ) -> None:
         self.sortie = sortie
+        self.air = Air(sortie)
         self.parameters = dict(self.traits.parameters)
         self.estimator = Estimator(SensorDrift(sortie, rng), self.traits.estimator, period)
         self.guidance = Guidance(model, self.estimator, period)
@@ -213,8 +221,9 @@ class Firmware(ABC):
         if self.frame is None and estimator.valid:
             self.frame = LocalFrame(self._zero, self.traits.protocol.projection, estimator.position)
             self.home = estimator.position
+        self.air.feel(complex(velocity[0], velocity[1]), not self._touches)
         if self.armed:
-            self.charge = max(self.charge - self._period / self.sortie.flight_time_s, 0.0)
+            self.charge = max(self.charge - self._period * self.air.load * _drain(self.sortie, self.charge), 0.0)
             if self.charge == 0.0:
                 self.disarm()
         if self.charge > self.traits.critical_charge:
@@ -237,7 +246,7 @@ class Firmware(ABC):
         if not self.estimator.valid:
             (east, north), drift = self.sortie.wind_m_s, -CALM_DRIFT * self.estimator.direction
             x, y = east + drift.real, north + drift.imag
-        return x, y, z, turn
+        return (*self.air.reached(x, y), z, turn)
 
     def _detect_ground(self, climb: float) -> None:
         """Run the land detector, given the vertical velocity that the present mode asks for, m/s."""

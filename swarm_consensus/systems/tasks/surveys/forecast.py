@@ -13,15 +13,28 @@ from swarm_consensus.systems.tasks.surveys.flight.shutter import picture_counts
 from swarm_consensus.systems.tasks.surveys.planning.camera import height_of, sample_distance, spacing
 from swarm_consensus.systems.tasks.surveys.planning.lanes import Lanes
 
+_LINKED = 0.85  # share of the radio range, up to which linked robots work side by side without delay
+
 
 def forecasts(checks: SurveyChecks, parse: Callable[[TaskSpec], StoredTask]) -> Iterator[str]:
-    """Yield one line for each survey and search of a valid world file. `parse` is that of its validator."""
+    """Yield the lines for each survey and search of a valid world file. `parse` is that of its validator."""
     scenario = checks.site.scenario
     for spec in scenario.tasks:
         if (survey := spec.survey or spec.search) is not None:
             task = parse(spec)
             lanes, title = checks.lanes(task), f"{key_of(area_in(task))} {task.name}"
-            yield f"{title}: {_pictures(survey, lanes)}; {_effort(scenario, checks, task, lanes)}"
+            effort = SurveyEffort(checks, task, lanes)
+            yield f"{title}: {_pictures(survey, lanes)}; {_effort(scenario, effort)}"
+            if _is_beyond_halt(scenario, effort):
+                yield (
+                    f"{title}: its lanes are up to {effort.farthest:.0f} m from the starts, and radio.range_m is "
+                    f"{scenario.radio.range_m:g}; beyond that, a halt from a ground station there reaches a drone only "
+                    "through other drones, if at all"
+                )
+
+
+def _is_beyond_halt(scenario: Scenario, effort: SurveyEffort) -> bool:
+    return effort.flies and not scenario.radio.access_points_m and effort.farthest > scenario.radio.range_m
 
 
 def _pictures(survey: SurveySpec, lanes: Lanes) -> str:
@@ -35,8 +48,14 @@ def _pictures(survey: SurveySpec, lanes: Lanes) -> str:
     return ", ".join(found)
 
 
-def _effort(scenario: Scenario, checks: SurveyChecks, task: StoredTask, lanes: Lanes) -> str:
-    effort = SurveyEffort(checks, task, lanes)
+def _effort(scenario: Scenario, effort: SurveyEffort) -> str:
+    control, radio = scenario.control, scenario.radio
+    is_linked = control.redundancy and not (control.apart_s or radio.access_points_m or control.separation == "scanner")
+    if is_linked and effort.spread > _LINKED * radio.range_m:
+        return (
+            f"the robots' shares are {effort.spread:.0f} m apart, and radio.range_m is {radio.range_m:g}, so their "
+            "links hold them back and they may never finish; set control.apart_s"
+        )
     if not effort.flies:
         return f"about {_minutes(effort.duration(1))} with {_counted(effort.robots, 'robot')}"
     battery = (scenario.sortie or Sortie()).flight_time_s

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import cmath
 import math
 from random import Random
 from typing import Any
@@ -12,7 +13,8 @@ _AROUND = 45.0  # m from the field to the geofence
 _CELL = 10.0  # m, of the terrain
 
 
-def draw_field(seed: int) -> dict[str, Any]:
+def draw_field(seed: int, distance: float = 28.0) -> dict[str, Any]:
+    """The pads are a `distance` south of the field, m."""
     rng = Random(f"{seed} field")
     count, speed, error = rng.choice([2, 3, 3, 3, 4]), rng.choice([4, 6, 8, 12]), rng.choice([0.0, 0.0, 1.5])
     width, depth = rng.uniform(70, 110), rng.uniform(50, 70)
@@ -24,8 +26,8 @@ def draw_field(seed: int) -> dict[str, Any]:
         survey |= {"axis_m": [[0, 20], [0.5 * width, rng.uniform(20, 45)], [width, 20]], "width_m": 30}
     else:
         survey["polygon_m"] = outline
-    pads = [(18.0 * i, -28.0) for i in range(count)]
-    bounds = [[-_AROUND, -_AROUND - 10.0], [width + _AROUND, depth + _AROUND]]
+    pads = [(18.0 * i, -distance) for i in range(count)]
+    bounds = [[-_AROUND, -distance - 27.0], [width + _AROUND, depth + _AROUND]]
     world = {
         "file_version": 1,
         "name": f"field_{seed}",
@@ -54,6 +56,25 @@ def draw_field(seed: int) -> dict[str, Any]:
         world["faults"] = [{"robot": rng.choice(names), "crash_s": round(rng.uniform(*FAULTS_S), 1)}]
     world["radio"]["partitions"] = _outages(Random(f"{seed} radio"), names)
     return world | ({"terrain": _grid(ground, bounds)} if ground else {})
+
+
+def draw_windy_field(seed: int) -> dict[str, Any]:
+    """Return a field up to 300 m from the pads, in wind, with aged batteries that are partly used at the start."""
+    world, rng = draw_field(seed, Random(f"{seed} distance").uniform(28.0, 300.0)), Random(f"{seed} weather")
+    wind = cmath.rect(rng.uniform(2.0, 7.0), rng.uniform(0.0, math.tau))
+    faults = [each for each in world["sortie"]["faults"] if each["kind"] != "low_battery"]
+    for robot in world["robots"]:
+        faults.append({"robot": robot["name"], "kind": "low_battery", "at_s": 0, "charge": rng.uniform(0.4, 0.7)})
+    for crash in world.get("faults", ()):  # its pilot lands it; the autopilot's battery failsafe might come too late
+        faults.append({"robot": crash["robot"], "kind": "pilot_takeover", "at_s": crash["crash_s"] + 60, "lands": True})
+    world["sortie"] |= {
+        "wind_m_s": [round(wind.real, 2), round(wind.imag, 2)],
+        "airspeed_m_s": rng.choice([10, 12, 16]),
+        "flight_time_s": rng.choice([600, 900]),
+        "drain_ratio": rng.choice([1.0, 2.0, 3.0]),
+        "faults": faults,
+    }
+    return world | {"duration_s": 1200}
 
 
 def _outages(rng: Random, names: list[str]) -> list[dict[str, Any]]:

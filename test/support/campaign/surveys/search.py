@@ -13,9 +13,11 @@ from campaign.cases import Case
 from campaign.findings import JAM, Finding
 from campaign.judge import with_guarantees
 from campaign.script import Script
-from campaign.surveys.fields import draw_field
+from campaign.surveys.fields import draw_field, draw_windy_field
+from swarm_consensus.errors import InputError
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
@@ -35,6 +37,7 @@ HOME = 4.0  # m from its pad
 _UNNOTICED_S = 7.0  # for which the others may not know that a drone is lost: lost_after_s, and their confirmation
 _ROUNDED_S = 0.3  # three ticks, by which the others overestimate the travel of a lost drone
 _PATIENCE_S = 15.0  # before the crew repeats an order
+_ATTEMPTS, _REDRAWN = 20, 1_000_000  # a refused world is drawn again, with so much added to its seed
 _ON_THE_GROUND = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
 
 
@@ -116,6 +119,20 @@ def survey_case(seed: int) -> Case:
     return Case(with_guarantees(draw_field(seed)), seed, script=SurveyDay)
 
 
+def windy_case(seed: int) -> Case:
+    """Return a case of `draw_windy_field` in which a battery reaches each lane."""
+    for attempt in range(_ATTEMPTS):
+        world = with_guarantees(draw_windy_field(seed + _REDRAWN * attempt))
+        try:
+            parse_values(world)
+        except InputError as error:
+            if "no battery reaches" not in str(error):
+                raise
+        else:
+            return Case(world, seed, script=WindyDay)
+    raise AssertionError(f"seed {seed} finds no field within reach")
+
+
 class SurveyDay(Script):
     """Lasts until the survey has ended and all drones have landed. It checks the landings and the true pictures."""
 
@@ -173,6 +190,47 @@ class SurveyDay(Script):
                 (self._entries[robot],) = board.open.values()
             elif board.outcomes and self._ending is None:
                 self._ending = _judged(self._entries[robot], self._witness, self.engine, self._crashes)
+
+
+class WindyDay(SurveyDay):
+    """Also checks that each drone lands with its reserve. `surpluses` are beyond that, after returns for charge."""
+
+    def __init__(self, engine: Engine, case: Case) -> None:
+        super().__init__(engine, case)
+        self._flying: dict[int, bool] = {}  # by robot: whether it returns for its battery
+        self._turned: dict[int, float] = {}  # by robot: when that return began, s
+        self._shortages: list[Finding] = []
+        self.surpluses: list[float] = []
+
+    def after_tick(self, statuses: Sequence[Status | None]) -> None:
+        engine, reserve = self.engine, self.engine.scenario.control.battery_reserve
+        for robot, status in enumerate(statuses):
+            if engine.autopilots[robot].airborne and status is not None:
+                self._flying[robot] = self._flying.get(robot) or "low battery" in status.errand
+            elif robot in self._flying and status is not None:
+                self.surpluses += [status.charge - reserve] * self._flying.pop(robot)
+                if status.charge < reserve - 1e-6:
+                    what = f"{self._names[robot]} lands with {status.charge:.0%} at {engine.time:.0f} s"
+                    self._note_shortage(robot, what)
+            if not self._flying.get(robot):
+                self._turned[robot] = engine.time
+        super().after_tick(statuses)
+
+    def _note_shortage(self, robot: int, what: str) -> None:
+        """The reserve is meant for a fault during the return, so such a landing is only counted."""
+        since, now, outages = (
+            self._turned[robot] - _UNNOTICED_S,
+            self.engine.time,
+            self.engine.scenario.radio.partitions,
+        )
+        is_cut_off = any(each.from_s < now and each.until_s > since for each in outages)
+        if is_cut_off or any(since < time < now for time in self._crashes.values()):
+            self._shortages.append(Finding(JAM, f"{what}, after a fault during its return"))
+        else:
+            self.findings.append(Finding("below_reserve", what))
+
+    def remaining(self, pending: list[Finding]) -> list[Finding]:
+        return super().remaining(pending) + self._shortages
 
 
 def _holds_territory(loop: TickLoop, robot: int) -> bool:

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import re
 
+import numpy as np
 import pytest
 from hills import COPTER, hilly_world
 
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
+from swarm_consensus.robot.sortie.drag import DragEstimator
 from swarm_consensus.robot.sortie.endurance import Endurance
 from swarm_consensus.robot.sortie.flight_times import FlightTimes
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.scenario import Sortie
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.simulation.autopilots.air import Air
 from swarm_consensus.systems.tasks.system import SYSTEM
 
 RESERVE = 0.2
@@ -54,10 +58,36 @@ def turned_at(charges, speed=8.0):
     return None
 
 
-def test_battery_that_drains_faster_near_its_end_brings_the_return_forward():
-    charges = [1.0 - second / 1200.0 - max(second - 400, 0) / 600.0 for second in range(800)]
-    needed = times().homeward((500.0, 0.0, 40.0), PAD, 500.0, 8.0)
-    assert RESERVE < charges[turned_at(charges) + round(needed)] < RESERVE + 0.1
+def landed_with(charges):
+    return charges[turned_at(charges) + round(times().homeward((500.0, 0.0, 40.0), PAD, 500.0, 8.0))]
+
+
+def test_steady_battery_is_used_to_within_ten_points_of_the_reserve():
+    assert RESERVE < landed_with([1.0 - second / 1200.0 for second in range(1200)]) < RESERVE + 0.1
+
+
+@pytest.mark.parametrize("onset", [200, 400, 500, 600])
+def test_battery_that_suddenly_drains_three_times_as_fast_brings_the_return_forward(onset):
+    charges = [1.0 - second / 1200.0 - max(second - onset, 0) / 600.0 for second in range(900)]
+    assert landed_with(charges) > RESERVE
+
+
+@pytest.mark.parametrize("start", [1.0, 0.55])
+def test_aged_battery_lasts_although_it_drains_faster_on_the_way_home(start):
+    charges = [start]
+    while charges[-1] > 0.0:
+        charges.append(charges[-1] - (1.0 + 2.0 * (1.0 - charges[-1]) ** 2) / 900.0)
+    assert landed_with(charges) > RESERVE
+
+
+@pytest.mark.parametrize("wind", [7.0, 5.0j, -4.0 - 4.0j])
+def test_tilt_shows_the_speed_against_a_wind_that_the_drone_has_only_had_from_behind(wind):
+    air, estimator = Air(Sortie(wind_m_s=(wind.real, wind.imag), airspeed_m_s=10.0)), DragEstimator()
+    for speed in [0.0] * 15 + [8.0] * 30:
+        air.feel(speed * wind / abs(wind), True)
+        estimator.update(speed * wind / abs(wind), np.array(air.tilted((0.0, 0.0, 0.6, 0.8))))
+    assert estimator.drag.speed(-wind, 8.0) == pytest.approx(10.0 - abs(wind), abs=0.7)
+    assert estimator.drag.speed(wind, 8.0) == 8.0
 
 
 def test_drone_that_never_reaches_its_speed_limit_returns_earlier():
@@ -73,8 +103,22 @@ def test_way_through_a_valley_takes_the_time_to_sink_and_to_climb():
 
 def test_lane_that_no_battery_reaches_is_refused():
     with pytest.raises(InputError, match=r"survey has a lane at \[\d+, \d+\] that no battery reaches"):
-        parse_values(world(0.1, 100, 600, 400))
-    parse_values(world(0.1, 100, 600, 700))
+        parse_values(world(0.1, 100, 600, 300))
+    parse_values(world(0.1, 100, 600, 500))
+    with pytest.raises(InputError, match="no battery reaches"):
+        parse_values(world(0.1, 100, 600, 500, wind_m_s=[8, 0], airspeed_m_s=10))
+
+
+@pytest.mark.parametrize(
+    ("keys", "words"), [({}, "may never finish"), ({"apart_s": 180}, "a halt from a ground station")]
+)
+def test_check_says_what_a_short_radio_range_means(keys, words):
+    values = world(0.0, 20, 400, 1200)
+    values["robots"].append(values["robots"][0] | {"name": "drone_2", "position_m": [0, 20, 10]})
+    values["tasks"][0]["survey"]["angle_rad"] = 1.57
+    values["control"] |= keys
+    assert words not in " ".join(SYSTEM.forecasts(parse_values(values | {"radio": {"range_m": 500}})))
+    assert words in " ".join(SYSTEM.forecasts(parse_values(values | {"radio": {"range_m": 100}})))
 
 
 @pytest.mark.slow
@@ -85,8 +129,11 @@ def test_lane_that_no_battery_reaches_is_refused():
         pytest.param(world(0.0, 120, 700, 560), marks=pytest.mark.release),
         pytest.param(world(0.15, 60, 500, 480, autopilot="px4", wind_m_s=[7, 0]), marks=pytest.mark.release),
         pytest.param(world(-0.15, 60, 500, 400, wind_m_s=[-7, 0]), marks=pytest.mark.release),
+        pytest.param(
+            world(0.0, 40, 500, 600, wind_m_s=[7, 0], airspeed_m_s=10, drain_ratio=2), marks=pytest.mark.release
+        ),
     ],
-    ids=["low", "high", "uphill", "downhill"],
+    ids=["low", "high", "uphill", "downhill", "upwind"],
 )
 def test_drone_that_returns_for_its_battery_lands_within_15_points_of_its_reserve(values):
     statuses = flight(values)
