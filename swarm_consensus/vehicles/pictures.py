@@ -27,8 +27,9 @@ class Trigger(msgspec.Struct, frozen=True):
 
 
 class PictureTaken(msgspec.Struct, frozen=True):
-    """Confirms the trigger with this `number`. The position of the exposure, in degrees, replaces the trigger's."""
+    """Confirms the trigger with this `number`. The position of the exposure replaces the trigger's, if it is given."""
 
     number: int
     latitude: Annotated[float, Meta(ge=-90.0, le=90.0)] | None = None
     longitude: Annotated[float, Meta(ge=-180.0, le=180.0)] | None = None
+    altitude: Annotated[float, Meta(ge=-1000.0, le=20_000.0)] | None = None  # m above sea level

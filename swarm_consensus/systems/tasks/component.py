@@ -236,7 +236,7 @@ class TasksComponent(SystemComponent, SiteFollower):
             if (action := self._deck.request) is not None and action.token == reply.token:
                 self.finish_action(reply)
         elif isinstance(reply, Exposure):
-            self.confirm_picture(PictureTaken(reply.number, reply.latitude, reply.longitude))
+            self.confirm_picture(PictureTaken(reply.number, reply.latitude, reply.longitude, reply.altitude))
         elif reply is not None and reply.robot == self._name and reply.task in self.board.named:
             self._find(Find(self.board.named[reply.task].number, self._name, reply.place))
 

@@ -10,8 +10,11 @@ from __future__ import annotations
 
 import math
 from collections import deque
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
+
+from msgspec.structs import replace
 
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.requests import SET_INTERVAL, TAKE_PICTURE, FlightOrder, Request
@@ -64,8 +67,11 @@ class CameraTrigger:
             return [_STREAM, _SHOOT]
         return [_SHOOT]
 
-    def take(self, message: Any, now: float) -> None:
-        """Read a message of the autopilot that has arrived at a time, s. It counts for the latest trigger."""
+    def take(self, message: Any, now: float, altitude: Callable[[], float | None] = lambda: None) -> None:
+        """Read a message of the autopilot that has arrived at a time, s. It counts for the latest trigger.
+
+        `altitude` returns that of the vehicle above sea level, m, if it is better known than from the odometry.
+        """
         if message.get_type() == "CAMERA_FEEDBACK":
             index, longitude = message.img_idx, message.lng
         elif message.get_type() == "CAMERA_IMAGE_CAPTURED" and message.capture_result == 1:
@@ -74,7 +80,7 @@ class CameraTrigger:
             return
         is_new, self._index = index != self._index, index
         if is_new and self._latest is not None and self._latest.feedback is None:
-            self._latest.feedback = _picture(self._latest.number, message.lat, longitude)
+            self._latest.feedback = replace(_picture(self._latest.number, message.lat, longitude), altitude=altitude())
             self._settle(now)
 
     def take_own(self, message: Any, now: float) -> None:

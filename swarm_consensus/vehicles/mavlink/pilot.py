@@ -169,7 +169,7 @@ class Pilot:
         self._flown = self._flown or telemetry.airborne
         self._interlocks.take(message, telemetry, now)
         self._traffic.take(message, telemetry, now)
-        self.camera.take(message, now)
+        self.camera.take(message, now, lambda: self._transform.receiver_altitude(telemetry))
         if self._fence is not None and message.get_type() in TRANSFERS:
             self._fence.take(message, now)
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":

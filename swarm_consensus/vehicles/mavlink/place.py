@@ -140,6 +140,16 @@ class WorldTransform:
         self._local = self._since is not None and now - self._since >= WITHOUT_S
         return "" if self._local else "waiting for the estimator: it may have a global origin"
 
+    def receiver_altitude(self, telemetry: Telemetry) -> float | None:
+        """Return the altitude above sea level by the receiver, m; None unless it beats the barometer there."""
+        gnss, position = telemetry.gnss, telemetry.position
+        if self._origin is None or gnss is None or position is None or not telemetry.has_fix or self.missing:
+            return None
+        bound = VERTICAL_95 * math.hypot(gnss.vertical, self.datum_accuracy if self._level else 0.0)
+        if not 0.0 < bound < barometer_error(self.rise(telemetry, 0.0)):
+            return None
+        return self._origin.altitude + self._up(position[2], telemetry) + self.drift
+
     def rise(self, telemetry: Telemetry, altitude: float) -> float:
         """Return how far a height above the terrain at the pad lies above the vehicle, m; nan if that is not known."""
         position = telemetry.position

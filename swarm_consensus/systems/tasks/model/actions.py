@@ -90,6 +90,7 @@ class Exposure(msgspec.Struct, array_like=True, frozen=True, tag=2):
     number: Count
     latitude: Annotated[float, Meta(ge=-90.0, le=90.0)] | None = None
     longitude: Annotated[float, Meta(ge=-180.0, le=180.0)] | None = None
+    altitude: float | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -74,6 +74,7 @@ class SurveyArea(msgspec.Struct, array_like=True, frozen=True, omit_defaults=Tru
     speed_cm_s: Size = 0  # on the lanes; 0: each robot's limit
     width_cm: Annotated[int, Meta(ge=0, le=100_000)] = 0  # of a corridor, whose only ring is its axis
     first_end: Annotated[int, Meta(ge=0, le=3)] = 0  # of the two outer lanes, at which the tour begins
+    has_margin: bool = True  # lanes are nearer than the swath, against errors. The overlap of pictures covers those.
 
     @property
     def height_tolerance(self) -> float:
@@ -123,7 +124,7 @@ _batch_decoder = msgspec.msgpack.Decoder(list[StoredTask])
 
 def pack_task(task: StoredTask) -> bytes:
     """Leave out the newer fields if they are unused, so that every task that fitted an entry of 0.4.0 still does."""
-    area = task.area and astuple(task.area)
+    area = task.area and astuple(task.area)[: -1 if task.area.has_margin else None]
     area = area[:_RELEASED_AREA] if area and task.area == SurveyArea(*area[:_RELEASED_AREA]) else area
     stops = [stop if stop.name else astuple(stop)[:-1] for stop in task.stops]
     newer = [task.data, task.due_s] if task.due_s else filter(None, [task.data])
@@ -155,6 +156,7 @@ def content_of(task: StoredTask) -> bytes:
     """Return a digest that is the same for each repetition of a submission, also after a place has been moved."""
     stops = tuple([replace(stop, x=0, y=0, z=None) if stop.name else stop for stop in task.stops])
     data = msgspec.json.encode(read_data(task.data), order="sorted").decode()
-    plain = astuple(replace(task, stops=stops, robots=tuple(sorted(task.robots)), data=data))
+    area = task.area and replace(task.area, has_margin=True)  # which the submitter derives
+    plain = astuple(replace(task, area=area, stops=stops, robots=tuple(sorted(task.robots)), data=data))
     fields = plain if task.due_s else plain[:-1]  # as in the digests that version 0.5.0 has stored
     return blake2b(msgspec.msgpack.encode(fields), digest_size=CONTENT).digest()

@@ -59,6 +59,11 @@ def area_of(survey: SurveySpec, angle: float) -> SurveyArea:
     )
 
 
+def _has_spare_overlap(area: SurveyArea) -> bool:
+    """Return whether each point is in the pictures of two lanes, so that no position error leaves it in none."""
+    return area.footprint_cm[1] >= 2 * area.swath_cm
+
+
 class SurveyChecks(TaskChecks):
     def __init__(self, site: TaskSite) -> None:
         super().__init__(site)
@@ -73,6 +78,9 @@ class SurveyChecks(TaskChecks):
             refuse(outline_problems(area, area_path))
             braking = max([each.model.stopping(each.model.speed) for each in self.eligible(task)], default=0.0)
             task = replace(common, area=area_of(survey, best_angle(area.shape, spacing(survey)[1], 2.0 * braking)))
+        if _has_spare_overlap(area):
+            wider = replace(task, area=replace(area_in(task), has_margin=False))
+            task = wider if len(pack_task(wider)) <= self.site.largest else task
         refuse(self.problems(task, path))
         refuse(speed_problems(survey, self.fastest(task), area_path))
         return self._from_nearest_end(task) if survey.camera is not None and not survey.axis_m else task

@@ -17,6 +17,7 @@ from swarm_consensus.systems.tasks.surveys.checks import SurveyChecks
 from swarm_consensus.systems.tasks.surveys.planning.lanes import Lanes
 
 SHARE_S = 10.0  # least work that is worth taking over from another robot's part of a survey
+_SPLIT_S = 8.0  # of work by which shares may differ in order to end with a lane; a stop and a run-up take as long
 
 
 class SurveyPricing(Pricing):
@@ -24,6 +25,7 @@ class SurveyPricing(Pricing):
         self._worker = worker
         self._checks = checks
         self._is_apart = bool(worker.robot.config.apart)  # parts are then whole lanes, since territories cannot touch
+        self._to_lane_end = math.inf if self._is_apart else _SPLIT_S * worker.speed  # m
         self._lanes: dict[int, Lanes] = {}  # by the number of the task
 
     def _lanes_of(self, entry: OpenTask) -> Lanes:
@@ -49,7 +51,7 @@ class SurveyPricing(Pricing):
                 away = math.dist(here, lanes.point(part.start + size // 2))
                 away -= math.dist(np.array(part.place) / 100.0, lanes.point(part.start))
                 middle = round(min(part.start + max(size + away / unit, size) / 2, part.end))
-                start, end = lanes.cut(middle, self._is_apart), part.end
+                start, end = lanes.cut(middle, self._to_lane_end), part.end
                 if min(end - start, start - part.start) < least:
                     continue
             else:
@@ -91,5 +93,5 @@ class SurveyPricing(Pricing):
                 for at, start in zip(places, starts, strict=True)
             ]
             ways *= 0.5 if step else 1.0  # damped, since the way depends on where along a lane a share begins
-        start = lanes.cut(round(starts[sharing.index(self._worker.name)]), self._is_apart)
+        start = lanes.cut(round(starts[sharing.index(self._worker.name)]), self._to_lane_end)
         return start if sharing[0] != self._worker.name and part.start <= start < part.end else part.start

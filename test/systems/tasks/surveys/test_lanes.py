@@ -31,7 +31,7 @@ def covered(lanes: Lanes, wanted: shapely.Geometry, swath: float) -> float:
 def test_an_area_outside_the_free_space_has_no_lanes() -> None:
     for free in (shapely.box(500, 500, 600, 600), shapely.Polygon()):
         lanes = Lanes(area_of(FIELD, 10.0), free)
-        assert (lanes.count, lanes.covered_share, lanes.cut(7), lanes.point(7).shape) == (0, 0.0, 7, (2,))
+        assert (lanes.count, lanes.covered_share, lanes.cut(7, 40.0), lanes.point(7).shape) == (0, 0.0, 7, (2,))
 
 
 def test_an_area_narrower_than_the_swath_has_one_lane_along_its_middle() -> None:
@@ -63,7 +63,7 @@ def test_a_rectangle_is_swept_back_and_forth() -> None:
     assert lanes.point(EXTENT * 309.6 / lanes.length) == pytest.approx([100, 14.4], abs=0.05)
     assert lanes.point(EXTENT) == pytest.approx([0, 91.2])
     second = int(lanes.marks[1, 0])
-    assert (lanes.cut(second + 100), lanes.cut(second + 3000)) == (second, second + 3000)  # 3.5 m and 104 m into it
+    assert [lanes.cut(second + more, 40.0) for more in (100, 3000)] == [second, second + 3000]  # 3.5 and 104 m into it
 
 
 def test_the_best_angle_is_that_of_the_long_side() -> None:

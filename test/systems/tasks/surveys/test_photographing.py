@@ -10,6 +10,7 @@ from swarm_consensus import InputError, Simulation
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
+from swarm_consensus.systems.tasks.public import TaskStatus
 from swarm_consensus.systems.tasks.surveys.kind import SURVEYS
 from swarm_consensus.systems.tasks.system import SYSTEM
 
@@ -142,7 +143,7 @@ def test_space_around_a_lost_drone_is_photographed_from_its_edge():
     while not sim.done and not any(row.reason for row in sim.tasks() if row.state in ("done", "failed")):
         pictures.update(sim.step().status[0].reports[-1].pictures)
     assert "is blocked" in sim.tasks()[0].reason
-    assert min(np.hypot(each.x - 65, each.y - 38) for each in pictures) > 18
+    assert min(np.hypot(each.x - 65, each.y - 38) for each in pictures) > 8 * (1.0 + 0.3) + 3.6  # travel, S
     assert min(np.diff(sorted(each.time_s for each in pictures))) >= 1.0  # the camera's interval_s
     assert sim.verdict().metrics["surveys"][0]["overlap_share"] > 0.99
 
@@ -171,3 +172,35 @@ def test_drone_follows_a_corridor_through_its_bend_without_turning_back(end):
         assert ended(sim).state == "done"
         steps = np.diff(np.asarray(sim.series()["picture_rows"]).reshape(-1, 8), axis=0)
     assert steps[np.cos(steps[:, 7]) > 0.0, 3].max() < 6.0  # s between two pictures, except at the road's end
+
+
+def test_pictures_that_overlap_by_half_need_no_further_lanes_for_position_errors():
+    field = STRIP | {"polygon_m": [[0, -20], [100, -20], [100, 84], [0, 84]]}  # five swaths of 21 m, less 1 m
+    vehicles = {"mapper": {"kind": "multirotor", "radius_m": 0.36, "speed_m_s": 8, "localisation_m": [2.5, 1.3]}}
+    for overlap, lanes in (([0.75, 0.65], "5 lanes"), ([0.75, 0.42], "4 lanes")):  # the second has swaths of 34.8 m
+        (line,) = SYSTEM.forecasts(resolve(Options(world(field | {"overlap": overlap}, vehicles=vehicles))))
+        assert lanes in line
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("accuracy", "is_used"), [(0.02, True), (1.5, False)])
+def test_picture_has_the_height_of_a_receiver_that_beats_the_barometer(accuracy, is_used):
+    vehicles = {"mapper": {"kind": "multirotor", "radius_m": 0.36, "speed_m_s": 8, "localisation_m": [2.5, 3.0]}}
+    sortie = {"gnss_accuracy_m": accuracy, "barometer_drift_m": 2.5, "wander_s": 30}
+    sim, errors, seen = Simulation(world(vehicles=vehicles, sortie=sortie)), [], set()
+    while len(errors) < 10:
+        state = sim.step()
+        pictures = set(state.status[0].report_of(TaskStatus).pictures)
+        errors += [abs(each.z - state.positions[0, 2]) for each in pictures - seen]
+        seen |= pictures
+    assert (max(errors) < 0.3) == is_used
+
+
+@pytest.mark.slow
+def test_drone_descends_on_its_way_home_but_stays_above_its_climb():
+    sim = Simulation(world(starts=((0, -60, 5),), sortie={}))
+    ended(sim)
+    while (distance := np.hypot(*(sim.state.positions[0, :2] - (0, -60)))) > 2.0:
+        assert sim.state.positions[0, 2] > min(5.0 + distance * 2.3 / 8.0, 40.0) - 3.0  # the body trails its setpoint
+        sim.step()
+    assert sim.state.positions[0, 2] < 30.0

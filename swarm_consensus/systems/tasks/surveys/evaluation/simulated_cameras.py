@@ -39,7 +39,7 @@ class SimulatedCameras(Device):
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
         for robot, drone in now.drones.items():
             for each in () if drone.pilot is None else drone.pilot.camera.confirmed():
-                self._replies.append((robot, Exposure(each.number, each.latitude, each.longitude)))
+                self._replies.append((robot, Exposure(each.number, each.latitude, each.longitude, each.altitude)))
         for robot, reply in self._replies:
             heard[robot].append(self._voice(pack_reply(reply)))
         self._replies = []

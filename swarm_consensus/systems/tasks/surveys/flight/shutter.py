@@ -77,7 +77,7 @@ class Shutter:
         if self._needs_confirmation:
             self._pending.append(_Pending(trigger, span))
         else:
-            self.pictures.append(_picture(trigger, x, y))
+            self.pictures.append(_picture(trigger, x, y, z))
 
     def confirm(self, taken: PictureTaken) -> None:
         """Take the camera's confirmation. One that is late, or not for a trigger of this robot, is ignored."""
@@ -85,13 +85,15 @@ class Shutter:
         if found is None:
             return
         self._pending.remove(found)
-        x, y = found.trigger.x, found.trigger.y
+        x, y, z = found.trigger.x, found.trigger.y, found.trigger.z
         if self._origin is not None and taken.latitude is not None and taken.longitude is not None:
             x, y = from_origin(self._origin, taken.latitude, taken.longitude)
-        self._confirmed.append(_picture(found.trigger, x, y))
+        if self._origin is not None and taken.altitude is not None:
+            z = taken.altitude - self._origin.altitude
+        self._confirmed.append(_picture(found.trigger, x, y, z))
         self.misses = 0
 
 
-def _picture(trigger: Trigger, x: float, y: float) -> Picture:
-    numbers = (trigger.time_s, x, y, trigger.z, trigger.heading)
+def _picture(trigger: Trigger, x: float, y: float, z: float) -> Picture:
+    numbers = (trigger.time_s, x, y, z, trigger.heading)
     return Picture(trigger.task, trigger.number, *[round(each, 3) for each in numbers])

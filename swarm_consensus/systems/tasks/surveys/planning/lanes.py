@@ -51,15 +51,21 @@ def best_angle(shape: shapely.Geometry, swath: float, braking: float = 0.0) -> f
 def lane_count(area: SurveyArea) -> int:
     """Return the number of lanes without obstacles; beyond `MOST_LANES` only a lower bound, which is quick to find."""
     if area.width_cm:
-        return line_count(area, (1.0 - OVERLAP) * area.swath_cm / 100.0) * (len(area.corners[0]) - 1)
-    rows = _LaneRows(_turned(area.shape, -1e-6 * area.angle_urad), area.swath_cm / 100.0)
+        return line_count(area, (1.0 - OVERLAP) * _strip(area, 0.0)) * (len(area.corners[0]) - 1)
+    rows = _LaneRows(_turned(area.shape, -1e-6 * area.angle_urad), _strip(area, 0.0))
     return rows.count if rows.count > MOST_LANES else len(rows.spans(1, 0.49))
+
+
+def _strip(area: SurveyArea, error: float) -> float:
+    """Return the width of the strips, m, which overlap by `OVERLAP`."""
+    swath = area.swath_cm / 100.0
+    return max(swath - error, 0.75 * swath) if area.has_margin else swath / (1.0 - OVERLAP)
 
 
 class Lanes:
     """The lanes of an area within `free`, where a robot's centre may be.
 
-    The strips are narrower by the robots' position `error`, m, but at most by a quarter of the swath.
+    With a margin, the strips are narrower by the robots' position `error`, m, but at most by a quarter of the swath.
 
     Attributes
     ----------
@@ -86,10 +92,10 @@ class Lanes:
         return lanes
 
     def _build(self, area: SurveyArea, free: shapely.Geometry, error: float) -> Work[None]:
-        angle, swath, shape = 1e-6 * area.angle_urad, area.swath_cm / 100.0, area.shape
-        self.swath = swath
+        angle, shape = 1e-6 * area.angle_urad, area.shape
+        self.swath = area.swath_cm / 100.0
         self._corner = np.array(shape.bounds[:2])
-        strip = max(swath - error, 0.75 * swath)
+        strip = _strip(area, error)
         self._free = _turned(free.buffer(-_INSET), -angle)
         self._unturned = _rotation(-angle)
         shapely.prepare(self._free)
@@ -166,9 +172,9 @@ class Lanes:
         rows = np.split(order, 1 + np.flatnonzero(np.diff(offsets[order]) > tolerance * math.hypot(*across)))
         return [index for row in rows for index in sorted(row.tolist())]
 
-    def cut(self, progress: int, is_whole: bool = False) -> int:
-        """Return a progress near this one at which to divide the work: a lane's start, if near or if `is_whole`."""
-        starts, within = self.marks[:, 0], np.inf if is_whole else min(2.0 * self.swath, 0.01 * self.length)
+    def cut(self, progress: int, within: float) -> int:
+        """Return a progress near this one at which to divide the work: a lane's start, if one is `within` reach, m."""
+        starts = self.marks[:, 0]
         near = starts[np.abs(starts - progress) * self.length < within * EXTENT]
         return int(near[np.abs(near - progress).argmin()]) if len(near) else progress
 
