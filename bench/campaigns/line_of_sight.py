@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import math
+import sys
 from typing import Any
 
 import numpy as np
@@ -64,7 +65,7 @@ def compare_corridors() -> None:
     store(*rows)
 
 
-def main() -> None:
+def main() -> int:
     """Pull four rovers apart among random unknown walls, and lead a chain of four through the doors of an office."""
     parser = argparse.ArgumentParser(description=main.__doc__)
     parser.add_argument("--runs", type=int, default=100, help="random worlds")
@@ -72,14 +73,15 @@ def main() -> None:
     options = parser.parse_args()
     compare_corridors()
     if options.corridor:
-        return
+        return 0
     runs = [pulled_apart(seed) for seed in range(options.runs)]
     failed = [seed for seed, run in enumerate(runs) if run.spare < 0.0 or not run.held]
     print(f"{len(runs)} random worlds, failed: {failed}; least spare clearance {min(run.spare for run in runs):.3f} m")
     print(f"mean distance travelled {np.mean([run.travelled for run in runs]):.1f} m")
     for vehicle, view in (("rover", 360), ("rover", 270), ("turtlebot", 360)):
         print(f"office, {vehicle}, {view} degrees: {chain(office(vehicle=vehicle, view=math.radians(view)))}")
+    return int(bool(failed))
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

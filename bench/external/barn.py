@@ -18,6 +18,7 @@ from __future__ import annotations
 
 import argparse
 import math
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -113,8 +114,8 @@ def driven(world: World, physics: Physics, braking: float) -> Result:
     return Result("late", LIMIT, 0.0, gap, error)
 
 
-def main() -> None:
-    """Run the benchmark and print its results."""
+def main() -> int:
+    """Run the benchmark and print its results. Return 1 if the rover has collided."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path, nargs="?", help="with worlds.txt")
     parser.add_argument("--every", type=int, default=1, help="run every n-th world (1)")
@@ -124,7 +125,7 @@ def main() -> None:
     chosen = parser.parse_args()
     if chosen.folder is None:
         print("skipped: give the folder with the BARN worlds")
-        return
+        return 0
     cases = list(worlds(chosen.folder))[:: chosen.every]
     results = Parallel(n_jobs=chosen.jobs)(delayed(driven)(world, chosen.physics, chosen.braking) for world in cases)
     for world, run in zip(cases, results, strict=True):
@@ -137,7 +138,8 @@ def main() -> None:
     print(f"largest tracking error {max(run.error for run in results):.0%} of its bound")
     score = np.mean([run.score for run in results])
     store({"Worlds": len(cases), "Arrived": len(times), "Collided": sum(collided), "Score, of 0.5": f"{score:.3f}"})
+    return int(any(collided))
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

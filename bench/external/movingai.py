@@ -14,6 +14,7 @@ from __future__ import annotations
 import argparse
 import importlib.util
 import math
+import sys
 import time
 from dataclasses import dataclass
 from itertools import groupby
@@ -126,8 +127,8 @@ def pibt_cost(path: Path, count: int) -> str:
     return f"{'>' if away[-1].any() else ''}{arrivals.sum() / alone:.2f}"
 
 
-def main() -> None:
-    """Run the benchmark and print its results."""
+def main() -> int:
+    """Run the benchmark and print its results. Return 1 if there was a contact."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path, nargs="?", help="with the .map and .scen files from movingai.com")
     parser.add_argument("--only", default="", help="maps whose names start like this (all)")
@@ -136,7 +137,7 @@ def main() -> None:
     chosen = parser.parse_args()
     if chosen.folder is None:
         print("skipped: give the folder with the MovingAI maps")
-        return
+        return 0
     cases = [(path, count) for path in sorted(chosen.folder.glob(f"{chosen.only}*.map")) for count in chosen.robots]
     results = Parallel(n_jobs=chosen.jobs)(delayed(driven)(*case) for case in cases)
     table = Table("map", "arrived", "contacts", "cost", "grid cost", "pypibt", "CPU s per s")
@@ -151,7 +152,8 @@ def main() -> None:
         rows.setdefault(path, {"Map": path.stem})[f"{count} rovers"] = cell
     Console().print(table)
     store(*rows.values())
+    return int(any(run.contacts for run in results))
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())
