@@ -84,6 +84,7 @@ nav:
       - bases.md
       - how-to/scanner.md
       - flying.md
+      - how-to/field-day.md
       - autopilots.md
       - crazyflie.md
   - Operation:

@@ -38,6 +38,7 @@ DRIVERS = {  # executable, and an example of `connection`
 }
 # Arguments of the MAVLink driver only.
 MAVLINK = {"system": "0", "configure": "false", "restore": "false", "backup": "", "level": "true", "camera": "true"}
+MAVLINK |= {"time_socket": ""}
 CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
 TOPICS |= {name: name for name in map(scan_topic, range(8))}  # as many as a vehicle can have
@@ -120,7 +121,7 @@ def generate_launch_description() -> LaunchDescription:
             DeclareLaunchArgument(
                 "driver",
                 default_value="",
-                choices=["", *DRIVERS],
+                choices=["", "none", *DRIVERS],
                 description="vehicle driver to start (default: none)",
             ),
             DeclareLaunchArgument(
@@ -153,6 +154,9 @@ def generate_launch_description() -> LaunchDescription:
             ),
             DeclareLaunchArgument(
                 "backup", default_value="", description="file of the saved parameters; default: in ~/.swarm/parameters"
+            ),
+            DeclareLaunchArgument(
+                "time_socket", default_value="", description="socket of chrony, which gets the autopilot's GNSS time"
             ),
             DeclareLaunchArgument(
                 "level",
@@ -226,7 +230,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     if argument("mocap"):
         nodes.append(node("mocap_node", [], ("pose", argument("mocap"))))
     driver = argument("driver")
-    if driver:
+    if driver in DRIVERS:
         executable, example = DRIVERS[driver]
         if not argument("connection"):
             raise InputError([f"connection is missing: driver:={driver} needs one, such as {example}"])
@@ -237,7 +241,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
                 raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])
             settings |= {"system": int(argument("system"))}
             settings |= {name: argument(name) == "true" for name in ("configure", "restore", "level", "camera")}
-            settings["backup"] = ParameterValue(argument("backup"), value_type=str)
+            settings |= {name: ParameterValue(argument(name), value_type=str) for name in ("backup", "time_socket")}
         nodes.append(node(executable, [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":
@@ -250,8 +254,8 @@ def _topics(argument: Callable[[str], str]) -> dict[str, str]:
     topics = {name: argument(name) for name in TOPICS}
     if not argument("mocap"):
         return topics
-    if argument("driver") or topics["odom"] != TOPICS["odom"]:
-        other = "driver" if argument("driver") else "odom"
+    if argument("driver") in DRIVERS or topics["odom"] != TOPICS["odom"]:
+        other = "driver" if argument("driver") in DRIVERS else "odom"
         raise InputError([f"mocap and {other}:={argument(other)} both supply the odometry; leave one of them out"])
     return topics | {"odom": MOCAP_ODOM}
 

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import argparse
 import math
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -37,8 +38,12 @@ HEADING = "file | area, ha | drones | time, s | speed-up | covered | flown twice
 
 def world(path: Path, swath: float, count: int, crash: float | None) -> dict[str, Any]:
     content: dict[str, Any] = yaml.safe_load(imported(path, 0.1, swath=swath)[0])
-    del content["sortie"]
-    content["robots"][0]["count"], content["radio"]["loss"] = count, 0.1
+    for key in ("sortie", "armed", "operators", "commands", "security"):
+        del content[key]
+    (x, y, z), (u, _, _) = [each["position_m"] for each in content["robots"][:2]]
+    square = [[x + east * (u - x), y + north * (u - x), z] for north in (0, 1) for east in (0, 1)]
+    content["robots"] = [{"name": f"drone_{i + 1}", "vehicle": "drone", "position_m": square[i]} for i in range(count)]
+    content["radio"]["loss"] = 0.1
     content["vehicles"]["drone"] |= {"speed_m_s": 5.0, "tracking_m": 1.4}
     content["control"], content["duration_s"] = {"rate_hz": 10, "margin_m": 0.3}, 3 * content["duration_s"]
     content["expect"]["covered_share"] = 0.99
@@ -63,8 +68,8 @@ def surveyed(content: dict[str, Any], seed: int) -> tuple[float, dict[str, Any],
     return time, metrics, f"{shares} | {metrics['survey_altitude_error_m']:.2f} | {', '.join(failed) or 'none'}"
 
 
-def main() -> None:
-    """Drones survey real fields: coverage, speed-up, and the loss of a drone."""
+def main() -> int:
+    """Drones survey real fields: coverage, speed-up, and the loss of a drone. Return 1 if a verdict fails."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", nargs="?", type=Path, help="fields as *.json and *.xml, such as Fields2Cover's data")
     parser.add_argument("--swath", type=float, help="m, for all fields of the folder")
@@ -73,9 +78,9 @@ def main() -> None:
     options = parser.parse_args()
     if options.folder is None:
         print("no folder of fields is given, so there is nothing to measure")
-        return
+        return 0
     print(HEADING)
-    rows = []
+    rows, has_failed = [], False
     for path in sorted(each for each in options.folder.glob(options.only) if each.suffix in (".json", ".xml")):
         swath = options.swath or SWATHS.get(path.name)
         if swath is None:
@@ -88,6 +93,7 @@ def main() -> None:
             area = sum(shapely.Polygon(task["survey"]["polygon_m"]).area for task in content["tasks"]) / 1e4
             time, metrics, rest = surveyed(content, options.seed)
             found.append(metrics)
+            has_failed = has_failed or not rest.endswith("| none")
             times.append(time)
             print(f"{path.name} | {area:.1f} | {label} | {time:.0f} | {times[0] / time:.2f} | {rest}", flush=True)
         rows.append(
@@ -102,7 +108,8 @@ def main() -> None:
             }
         )
     store(*rows)
+    return int(has_failed)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -1,4 +1,4 @@
-"""docs/autopilots.md names every parameter that the driver checks."""
+"""The pages on autopilots name every parameter that the driver checks."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.parameters import names_of
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 
-PAGE = (Path(__file__).parents[2] / "docs" / "autopilots.md").read_text(encoding="utf-8")
+DOCS = Path(__file__).parents[2] / "docs"
+PAGE = "".join((folder / "autopilots.md").read_text(encoding="utf-8") for folder in (DOCS, DOCS / "specification"))
 
 
 @pytest.mark.parametrize("autopilot", [ARDUPILOT, PX4], ids=lambda each: each.name)

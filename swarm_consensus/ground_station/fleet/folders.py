@@ -189,7 +189,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     navigation_notes = _checked_navigation(scenario, robots, how)
     _writable(out)
     before, notes = read_record(out), [*deployment_warnings(scenario), *takeoff_warnings(scenario, deployed=True)]
-    notes += [*emulation_warnings(scenario), *navigation_notes]
+    notes += [*emulation_warnings(scenario), *navigation_notes, *_driver_notes(robots, how)]
     if computer_names(scenario) and is_unicast(how):
         notes.append(_ONE_RECEIVER)
     if is_deployed_earlier(out / GROUND / WORLD):
@@ -214,6 +214,16 @@ def _checked_navigation(scenario: Scenario, robots: Sequence[PlacedRobot], how: 
         return []
     repair = f"give navigation:={NAV2}, or list them in external.takeover for your own docking controller"
     return [f"place {place} has controller: true, but the robots will dock by themselves: {repair}"]
+
+
+def _driver_notes(robots: Sequence[PlacedRobot], how: Starting) -> list[str]:
+    """Ask for the driver of drones, unless the arguments name one, say that there is none, or use simulated time."""
+    given = {each.partition(":=")[0] for each in how.arguments}
+    drones = [robot.name for robot in robots if robot.model.dims == 3]
+    if not drones or given & {"driver", "use_sim_time", "base"}:
+        return []
+    repair = "add driver:=mavlink connection:=/dev/ttyACM0,115200, or driver:=none if you start your own"
+    return [f"the start scripts start no driver for {', '.join(drones)}, which cannot fly without one: {repair}"]
 
 
 def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:

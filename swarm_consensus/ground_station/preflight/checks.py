@@ -218,8 +218,11 @@ def _clock(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         if -link.late > allowed_offset(config):
             text = f"its clock is at least {-link.late:.2f} s behind {name}, limit {allowed_offset(config):.2f} s"
             yield Problem("clock", f"{text}: synchronise all clocks with NTP, PTP or GPS")
-    if measured.synchronised is False:
-        yield Problem("clock", "clock is not synchronised: check 'timedatectl'", red=False)
+    if measured.gnss_time is not None and measured.gnss_time.problem:
+        yield Problem("clock", measured.gnss_time.problem, red=False)
+    elif measured.synchronised is False:
+        gnss = ", or give the driver a time_socket for GNSS time" * (measured.gnss_time is not None)
+        yield Problem("clock", f"clock is not synchronised: check 'timedatectl'{gnss}", red=False)
 
 
 def allowed_offset(config: AgentConfig) -> float:

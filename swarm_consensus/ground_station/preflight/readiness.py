@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+
 import msgspec
 
 
@@ -52,6 +54,21 @@ class Nav2Stats(msgspec.Struct, frozen=True):
     problems: tuple[str, ...] = ()  # its parameters that conflict with the robot's settings
 
 
+class GnssTime(msgspec.Struct, frozen=True):
+    """The driver's comparison of the robot's clock with GNSS time."""
+
+    error: float  # s, by which the robot's clock is ahead
+    problem: str = ""  # why the driver cannot correct it
+
+
+def gnss_time_of(error: str, problem: str) -> GnssTime | None:
+    """Return the comparison in a driver's report; None unless its error is a finite number."""
+    try:
+        return GnssTime(float(error), problem) if math.isfinite(float(error)) else None
+    except ValueError:
+        return None
+
+
 class Readiness(msgspec.Struct, frozen=True):
     """All preflight measurements of one robot."""
 
@@ -87,6 +104,7 @@ class Readiness(msgspec.Struct, frozen=True):
     assumed_body: str = ""  # the odometry's child frame, if it counts as the body frame for lack of a transform
     emulation: str = ""  # the radio that it imposes on received frames; '' if it imposes none
     nav2: Nav2Stats | None = None  # None: the node itself drives
+    gnss_time: GnssTime | None = None  # None: no driver reports it
 
 
 encode = msgspec.json.Encoder().encode

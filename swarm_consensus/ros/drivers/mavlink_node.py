@@ -38,6 +38,7 @@ from swarm_consensus.scenario.world import Scenario, top_of
 from swarm_consensus.utilities.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
+from swarm_consensus.vehicles.mavlink.gnss_time import GnssClock
 from swarm_consensus.vehicles.mavlink.link import OBSTACLES, Link, dialect
 from swarm_consensus.vehicles.mavlink.pilot import RESTORED, FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
@@ -62,6 +63,7 @@ PARAMETERS = {
     ),
     "level": (bool, "True (default): altitude is above the ground under the vehicle; false: from sea level"),
     "camera": (bool, "True (default): the autopilot triggers the camera; false: your own program does"),
+    "time_socket": (str, "Socket of a chrony reference clock, which gets the autopilot's GNSS time; default: none"),
 }
 
 
@@ -81,6 +83,7 @@ class MavlinkNode(DriverNode):
         self._flight, self._link, self._robot = pilot, link, robot
         self._frames = pack_texts(WORLD_FRAME, f"{robot}/base_link")
         self._obstacles: ObstacleRelay | None = None
+        self.gnss_clock = GnssClock()
         self._pictures: Any = None  # the publisher of the confirmations
         if pilot.scanners:
             from swarm_consensus.ros.drivers import obstacle_relay  # noqa: PLC0415 - not all drones have a scanner
@@ -108,12 +111,16 @@ class MavlinkNode(DriverNode):
         """Read the autopilot's messages, and publish odometry, scans and battery state."""
         heard = set()
         for message in self._link.poll(now):
+            if message.get_type() == "SYSTEM_TIME":
+                self.gnss_clock.take(message, self._flight.heard, now, time.time() - (self._steady() - now))
             if message.get_type() != OBSTACLES:  # which does not show that the autopilot is alive
                 self._flight.take_message(message, now)
                 heard.add(message.get_type())
             elif self._obstacles is not None:
                 motion = self._flight.heard.motion
                 self._obstacles.forward(message, now, None if motion is None else heading(motion.attitude))
+        for request in self.gnss_clock.requests(self._flight.heard, now):
+            self._link.send(request)
         for picture in self._flight.camera.confirmed():
             self._pictures.publish(String(data=msgspec.json.encode(picture).decode()))
         self._flight.others = tuple(sorted(self._link.others))
@@ -138,6 +145,8 @@ class MavlinkNode(DriverNode):
             "parameters": "; ".join(report.wrong),
             **vehicle_state_to_ros(report.vehicle),
         }
+        if (error := self.gnss_clock.error(self._steady())) is not None:
+            values |= {"clock_error_s": f"{error:.3f}", "clock": self.gnss_clock.problem}
         hardware = f"MAVLink system {self._link.system}" if self._link.system else ""
         return vehicle_to_ros(self._robot, report.why, hardware, values)
 
@@ -213,10 +222,12 @@ def run(arguments: list[str]) -> None:
             node = MavlinkNode(Pilot(task), link, robot, namespace=robot)
             backup, restores = _backup(given, robot), task.restore is not None
             node.backup, node.restored = (None, backup) if restores else (backup, None)
+            node.gnss_clock = GnssClock(given.get("time_socket", ""))
             if camera := given.get("camera", True):
                 node.drive_camera()
             used = {"robot": robot, "system": lambda: link.system, "level": task.level, "backup": str(backup)}
             used |= {"configure": task.configure and not restores, "restore": restores, "camera": camera}
+            used |= {"time_socket": given.get("time_socket", "")}
             offer_parameters(node, PARAMETERS, given | used)
             loop = EventLoop(node)
             try:

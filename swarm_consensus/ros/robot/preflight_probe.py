@@ -27,7 +27,7 @@ from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.ground_station.preflight.checks import checks_of, digest, problems, reason_to_wait
 from swarm_consensus.ground_station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
-from swarm_consensus.ground_station.preflight.readiness import Nav2Stats, Readiness, encode
+from swarm_consensus.ground_station.preflight.readiness import GnssTime, Nav2Stats, Readiness, encode, gnss_time_of
 from swarm_consensus.ground_station.relay import packets
 from swarm_consensus.ground_station.relay.forwarder import ReportForwarder
 from swarm_consensus.robot.agent import Agent
@@ -101,6 +101,7 @@ class PreflightProbe:
         # Unlike the other subscriptions, this one is permanent: a battery may report less than once per `WINDOW_S`.
         node.create_subscription(BatteryState, "battery", self._on_battery, CLOCK.control)
         self._driver, self._vehicle, self._parameters = False, "", tuple[str, ...]()
+        self._gnss_time: GnssTime | None = None
         self._subscriptions: list[Any] = []
         self._since = 0.0  # s, when measuring started
         self._next = 0.0  # s, earliest time of the next report
@@ -194,6 +195,7 @@ class PreflightProbe:
             free=free_bytes(self._folder),
             store=self._store,
             synchronised=self._simulated or synchronised(),
+            gnss_time=self._gnss_time,
             scanners=() if self._scans is None else self._scans.measured(),
             longest_tick=self._longest_tick(),
             uncompiled="" if compiled.RUNS else compiled.BUILD,
@@ -245,3 +247,4 @@ class PreflightProbe:
         is_fit = message.level == DiagnosticStatus.OK or values.get("state") == LifeState.READY
         self._vehicle = "" if is_fit else message.message
         self._parameters = tuple(filter(None, values.get("parameters", "").split("; ")))
+        self._gnss_time = gnss_time_of(values.get("clock_error_s", ""), values.get("clock", ""))

@@ -13,6 +13,8 @@ from swarm_consensus.scenario.maps.outlines import FieldOutline, grown, polygons
 from swarm_consensus.scenario.maps.plan_cameras import INTERVAL, spacing_of, without_repetition
 
 DRONES = 3
+OPERATOR = "pilot"
+_ARMED_S = 6.0  # by which simulated drones are ready
 START = 5.0  # m, altitude at which drones leave their pads and return, unless a plan gives one
 DEFAULTS = {"swath_m": 12.0, "altitude_m": 20.0}
 # A corner takes up to 10 bytes of a log entry. So many fit by default, and with the longest messages:
@@ -57,7 +59,7 @@ def survey_sections(
         top = max(top, _height(settings))
     climb = top + (relief or 0.0)
     across = math.ceil(2.0 * shapely.minimum_bounding_radius(fence) + climb + 20.0)
-    duration = math.ceil(1.5 * on_lanes / DRONES + 2.0 * across / drones.speed + 4.0 * climb / SPEED + 60.0)
+    duration = math.ceil(1.5 * on_lanes / DRONES + 2.0 * across / drones.speed + 4.0 * climb / SPEED + 60.0 + _ARMED_S)
     notes.append(f"radio.range_m is {across} and sortie.flight_time_s is {2 * duration}, which suffice; enter your own")
     assumed = "level ground and exact positions" if relief is None else "exact positions"
     notes.append(f"the world assumes {assumed}: set the vehicle's localisation_m before flying")
@@ -76,6 +78,24 @@ def survey_sections(
         "tasks": tasks,
         "expect": {"contacts": 0, "inside_fence": True, "tasks_done": len(tasks)},
         "duration_s": duration,
+    }
+
+
+def crew_sections(middle: Sequence[float], altitude: float, drones: Drones, notes: list[str]) -> dict[str, Any]:
+    """Return the sections by which drones wait in a row of pads for an operator's order. Positions are in m."""
+    (x, y), names = middle, [f"drone_{number + 1}" for number in range(DRONES)]
+    west = x - 0.5 * (DRONES - 1) * drones.spacing
+    pads = [[round(each, 2) + 0.0 for each in (west + number * drones.spacing, y)] for number in range(DRONES)]  # no -0
+    notes.append(f"the drones stay on their pads until {OPERATOR} orders arm; set each position_m to your own pad")
+    return {
+        "robots": [
+            {"name": name, "vehicle": "drone", "position_m": [*pad, altitude]}
+            for name, pad in zip(names, pads, strict=True)
+        ],
+        "armed": False,
+        "security": {"seal": "identity"},
+        "operators": [{"name": OPERATOR, "role": "administrator"}],
+        "commands": [{"at_s": _ARMED_S, "operator": OPERATOR, "order": "arm", "heard_by": names}],  # in a simulation
     }
 
 

@@ -174,14 +174,10 @@ def _flight(
     drones = Drones.of(site.fields).fitted(free, notes)
     pad = _pad(free, site.inside or site.fields[0].shape.exterior.coords[0], drones, path)
     altitude = surveys.start_altitude(site.fields)
-    spawn = {
-        "polygon_m": corners_of(pad),
-        "spacing_m": drones.spacing,
-        "altitude_m": altitude if terrain is None else round(altitude + terrain.highest(pad), 2),
-    }
+    altitude = altitude if terrain is None else round(altitude + terrain.highest(pad), 2)
     relief = None if terrain is None else float(np.ptp(terrain.heights))
     sections = surveys.survey_sections(site.fields, site.fence, drones, relief, notes)
-    sections["robots"] = [{"group": "drone", "vehicle": "drone", "count": surveys.DRONES, "spawn": spawn}]
+    sections |= surveys.crew_sections(pad.centroid.coords[0], altitude, drones, notes)
     if terrain is not None:
         sections["terrain"] = terrain.section
         notes.append(plan_terrain.NOTE)

@@ -233,6 +233,10 @@ class Telemetry:
         """Return whether contact with the autopilot is lost."""
         return now - self.heard > SILENT_S
 
+    def local_time(self, boot: float, arrived: float) -> float:
+        """Return the steady clock's time, s, of a message that was stamped `boot` s after the boot."""
+        return self._clock.at(boot, arrived)
+
     def unsure(self) -> str:
         """Return which estimates are invalid, as text, or ''."""
         flags = self._flags

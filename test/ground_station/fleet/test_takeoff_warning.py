@@ -45,6 +45,16 @@ def test_warning_names_the_file_the_field_and_the_repair(
     )
     assert main(["check", str(world)]) == 0
     assert capsys.readouterr().err == (warning if check_warns else "")
-    assert main(["fleet", "make", str(world), "--out", str(tmp_path / "fleet")]) == 0
+    assert main(["fleet", "make", str(world), "driver:=none", "--out", str(tmp_path / "fleet")]) == 0
     said = capsys.readouterr().err.splitlines(keepends=True)
     assert [line for line in said if "placeholder" not in line] == [warning] * make_warns
+
+
+@pytest.mark.parametrize(("arguments", "asks"), [([], True), (["driver:=mavlink", "connection:=/dev/ttyACM0"], False)])
+def test_make_asks_for_the_driver_of_a_drone(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], arguments: list[str], asks: bool
+) -> None:
+    world = tmp_path / "field.yaml"
+    world.write_text(WORLD.format(vehicle="copter_450", position=[0, 0, 2], armed="armed: false"))
+    assert main(["fleet", "make", str(world), *arguments, "--out", str(tmp_path / "fleet")]) == 0
+    assert ("start no driver for" in capsys.readouterr().err) == asks

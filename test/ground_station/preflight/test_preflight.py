@@ -22,9 +22,9 @@ from swarm_consensus.ground_station.preflight.checks import (
 from swarm_consensus.ground_station.preflight.computer import free_bytes, store_time
 from swarm_consensus.ground_station.preflight.live import AGAIN_S, WAIT_S, LivePreflight, LocalWorld
 from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
-from swarm_consensus.ground_station.preflight.readiness import LinkStats, OdometryStats, Readiness, decode
+from swarm_consensus.ground_station.preflight.readiness import LinkStats, OdometryStats, Readiness, decode, gnss_time_of
 from swarm_consensus.ground_station.preflight.readiness import encode as told
-from swarm_consensus.ground_station.preflight.report import clock_offsets, page, swarm_problems
+from swarm_consensus.ground_station.preflight.report import check_list, clock_offsets, page, swarm_problems
 from swarm_consensus.network.frame import Frame, encode
 from swarm_consensus.network.stagger import phase
 from swarm_consensus.robot.agent import Agent
@@ -373,3 +373,10 @@ def test_console_expects_no_frames_from_a_first_neighbour_that_was_left_behind(s
     live.ask({"a": status}, 0.0)
     live.take(healthy(air={"c": healthy().air["c"]}), 4.0)
     assert all(passed for passed, _ in results(live)["a"]) == passes
+
+
+def test_error_against_gnss_time_is_shown_with_the_reason_why_it_is_not_corrected() -> None:
+    measured = healthy(gnss_time=gnss_time_of("-3.500", "time_socket x takes no GNSS time"))
+    assert [each.text for each in problems(measured, orders()[0])] == ["time_socket x takes no GNSS time"]
+    assert (True, "clock: +2 ms (GNSS -3.500 s)") in check_list(measured, 0.002, [])
+    assert [gnss_time_of(each, "") for each in ("", "nan", "soon")] == [None] * 3

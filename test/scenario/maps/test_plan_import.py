@@ -231,13 +231,14 @@ def ground_of(world: dict[str, Any]) -> RegularGridInterpolator:
 @pytest.mark.parametrize("origin", [None, origin_at(52, 4)], ids=["home", "--origin"])
 def test_a_survey_on_a_slope_gets_the_terrain_below_its_waypoints(tmp_path: Path, origin: Any) -> None:
     world, notes = written(tmp_path, plan(SLOPE), origin=origin)
-    ground, task, spawn = ground_of(world), world["tasks"][0]["survey"], world["robots"][0]["spawn"]
+    ground, task = ground_of(world), world["tasks"][0]["survey"]
+    pads = np.array([each["position_m"] for each in world["robots"]])
     assert (task["above_ground_m"], "altitude_m" in task, world["origin"]["altitude_m"]) == (40, False, 250)
     between = np.array([(40, 20), (75, 37), (110, 40)])
     assert ground(between) == pytest.approx(hill(*between.T), abs=0.11)
     assert ground((75, 65)) >= hill(75, 50) - 0.5  # the nearest known ground; the lanes have a point every 2.5 m
     assert np.isfinite(ground(world["bounds_m"])).all()
-    assert 40 + ground(spawn["polygon_m"]).max() <= spawn["altitude_m"] < 45
+    assert 40 + ground(pads[:, :2]).max() <= pads[:, 2].min() <= pads[:, 2].max() < 45
     assert world["altitude_m"] == [2, 60]
     assert "GeoTIFF" in notes
 

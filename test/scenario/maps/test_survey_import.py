@@ -62,7 +62,8 @@ def test_a_plan_keeps_its_spacing_altitude_angle_and_trigger_distance(tmp_path: 
 
 def test_a_plan_keeps_its_zones_and_drones_fly_to_and_from_the_field_at_its_altitude(tmp_path: Path) -> None:
     scenario, _ = world(tmp_path, plan(version_5(), polygons=[{"inclusion": False, "polygon": POND}]))
-    assert ([each.keep_out for each in scenario.obstacles], scenario.robots[0].spawn.altitude_m) == ([True], 50)
+    assert ([each.keep_out for each in scenario.obstacles], scenario.robots[0].position_m[2]) == ([True], 50)
+    assert (scenario.armed, [each.role for each in scenario.operators]) == (False, ["administrator"])
 
 
 def at_elevation(home: float, item: dict[str, Any], *others: dict[str, Any]) -> dict[str, Any]:
