@@ -771,7 +771,7 @@ the region of a lost robot rests on dropped links:
   guarantee: S2
 the region of a lost robot ignores its lease:
   file: safety/lost_robots.py
-  old: lease = 2 * self._max_age if links & self._lease.witnesses(robot, 0) else self._lost_after
-  new: lease = 2 * self._max_age
+  old: lease = config.linked_travel(robot) if links & self._lease.witnesses(robot, 0) else self._lost_after
+  new: lease = config.linked_travel(robot)
   origin: test/worlds/test_presumed_dead.py
   guarantee: S2
