@@ -8,7 +8,7 @@ from statistics import fmean, linear_regression
 from typing import Final
 
 from swarm_consensus.robot.sortie.drag import DragEstimator
-from swarm_consensus.robot.sortie.flight_times import DELAY_S, MARGIN, FlightTimes
+from swarm_consensus.robot.sortie.flight_times import FlightTimes, with_allowance
 from swarm_consensus.utilities.arrays import Array, Vector
 
 TAKEOFF_MARGIN: Final = 0.1  # state of charge above the reserve that a take-off requires
@@ -66,7 +66,7 @@ class Endurance:
         self._recent.append((time, charge, here))
         limit, drag, way = self._times.speed, self._air.drag, complex(pad[0] - here[0], pad[1] - here[1])
         speed = drag.speed(way, min(max(self._fastest, _SLOWEST * limit), limit))
-        duration = MARGIN * self._times.homeward(here, pad, length, speed) + DELAY_S
+        duration = with_allowance(self._times.homeward(here, pad, length, speed))
         load = max(drag.load(speed * way / (abs(way) or 1.0)) / self._air.load, 1.0)
         needed = self._needed(time, charge, load * duration)
         plausible = max(_PLAUSIBLE, duration / _SHORTEST_FLIGHT_S)

@@ -10,12 +10,18 @@ from swarm_consensus.safety.terrain import Terrain, ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 
-MARGIN: Final = 1.05  # factor on the duration of a return, for which a drone keeps charge
-DELAY_S: Final = 25.0  # for which it also keeps charge, since other drones may be in its way
+_MARGIN: Final = 1.05  # factor on the duration of a return, for which a drone keeps charge
+_DELAY_SHARE: Final = 0.75  # of that duration, for which other drones may also be in its way
+_LONGEST_DELAY_S: Final = 25.0
 _CRUISE: Final = 0.9  # share of its speed that a drone keeps on a long way
 _COLUMN: Final = 0.5  # m/s, at which an autopilot lands
 _HANDOVER_S: Final = 5.0  # between the swarm and the autopilot, at either end of a flight
 _STEPS: Final = 32  # in which the ground along a way is sampled
+
+
+def with_allowance(homeward: float) -> float:
+    """Return the time for which a drone keeps charge, given that of an undisturbed return; s."""
+    return _MARGIN * homeward + min(_DELAY_SHARE * homeward, _LONGEST_DELAY_S)
 
 
 class FlightTimes:

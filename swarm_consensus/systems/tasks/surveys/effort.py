@@ -10,7 +10,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.robot.sortie.drag import Drag
-from swarm_consensus.robot.sortie.flight_times import DELAY_S, MARGIN, FlightTimes
+from swarm_consensus.robot.sortie.flight_times import FlightTimes, with_allowance
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Sortie
@@ -107,7 +107,7 @@ def _usable(sorties: list[_Sorties], battery: float) -> float:
 
 def _round_trip(outward: float, homeward: float) -> float:
     """Return the time for which a drone spends or keeps charge outside its lanes, s."""
-    return outward + MARGIN * homeward + DELAY_S
+    return outward + with_allowance(homeward)
 
 
 class _Sorties:
