@@ -140,6 +140,8 @@ class Shield:
             self.zones = _zone_rule(self.config, self.filter)
             if before is not None and before.speed_limits is not None:  # it knows the recent commands
                 self.zones.speed_limits = before.speed_limits
+            if self.is_placed and self.zones.speed_limits is not None:
+                self.zones.speed_limits.follow_site(before is None or before.speed_limits is None)
         self.gate.follow_site(self.filter.body, None if self.zones is None else self.zones.speed_limits)
 
     @property

@@ -52,15 +52,23 @@ class SpeedLimits:
         self._hold = period + vehicle.silence  # s, for which a command lasts if the node fails
         self._bound = SpeedBound(vehicle, period, vehicle.lag)
         self._near: Sequence[NearLimit] = ()
-        fastest = vehicle.fastest_point(RESERVE * speed, vehicle.yaw_rate)
-        self.reach = self._hold * fastest + self._slowing(fastest, 0.0)
+        self._is_outdated = False  # those are of an earlier site
+        self._fastest = vehicle.fastest_point(RESERVE * speed, vehicle.yaw_rate)  # m/s, of any command
+        self.reach = self._hold * self._fastest + self._slowing(self._fastest, 0.0)
         self.command_limit = math.inf
         self.pace = math.inf
+
+    def follow_site(self, is_first: bool) -> None:
+        """Note that the zones have changed. If this rule `is_first`, it has missed commands, perhaps the fastest."""
+        self._is_outdated = True
+        if is_first:
+            self._bound.note(self._fastest)
 
     def observe(self, near: Sequence[NearLimit]) -> None:
         """Begin a tick with the zones within `reach`."""
         self._bound.advance()
         self._near = near
+        self._is_outdated = False
         self._heading = None
 
     def follow_course(self, heading: float | None) -> None:
@@ -77,6 +85,8 @@ class SpeedLimits:
     @property
     def is_met(self) -> bool:
         """Whether the recent commands leave the vehicle below the limit of each zone that it may overlap or reach."""
+        if self._is_outdated:
+            return False
         speed = self._bound.speed
         return all(speed <= each.speed or self._slowing(speed, each.speed) <= each.distance for each in self._near)
 

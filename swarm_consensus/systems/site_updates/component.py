@@ -216,15 +216,10 @@ class SiteUpdatesComponent(SystemComponent):
         state, following, own = self.machine.state, self._following, self._robot.config.index
         if state.coming is None or own not in state.missing or self._library.config(digest_of(state.coming)) is None:
             return
-        obeys = state.stage is UpdateStage.FETCH or (following.obeys_both and self._is_slow_enough) or self._lacks_site
+        meets_both = following.obeys_both and following.is_slow_enough
+        obeys = state.stage is UpdateStage.FETCH or meets_both or self._lacks_site
         if obeys and following.is_stored:
             self._client.send(StageDone(state.coming.number, state.stage, own))
-
-    @property
-    def _is_slow_enough(self) -> bool:
-        """Whether the vehicle has slowed down to the limits of the zones about it."""
-        zones = self._switch.shield.zones
-        return zones is None or zones.speed_limits is None or zones.speed_limits.is_met
 
     @property
     def _lacks_site(self) -> bool:

@@ -64,6 +64,12 @@ class SiteFollowing:
         state = self._machine.state
         return state.coming is not None and self._obeyed() == (_digest(state.current), digest_of(state.coming))
 
+    @property
+    def is_slow_enough(self) -> bool:
+        """Whether the vehicle has slowed down to the limits of the zones about it."""
+        zones = self._switch.shield.zones
+        return zones is None or zones.speed_limits is None or zones.speed_limits.is_met
+
     def is_outdated(self) -> bool:
         """Return whether other robots may rely on this one to obey what it does not."""
         state = self._machine.state
@@ -90,7 +96,7 @@ class SiteFollowing:
             elif self._switch.version == 1 and not self._restored:  # its folder's site was never the fleet's
                 self._switch.version = self._due = int(self._machine.knows(library.folder))
             self.is_stored = self._store.keep(self._to_store(), tick)
-        if self._switch.change is None:
+        if self._switch.change is None and self.is_slow_enough:
             self._switch.version = self._due
 
     def keep_doubt(self, doubts: bool, tick: int) -> None:

@@ -32,7 +32,7 @@ a robot reports a site that it has not stored:
   guarantee: site updates
 a robot reports the joint stage before it obeys both sites:
   file: systems/site_updates/component.py
-  old: (following.obeys_both and self._is_slow_enough)
+  old: following.obeys_both and following.is_slow_enough
   new: 'True'
   origin: docs/specification/site-updates.md
   guarantee: site updates

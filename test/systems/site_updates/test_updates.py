@@ -134,6 +134,19 @@ def test_the_gate_limits_any_command_in_a_new_slow_zone():
     assert 0.2 < sim._loop.agents[0].parts.shield.gate.share((1.0, 0.0, 0.0), 0.0, sim._engine.tick - 1) < 0.25
 
 
+@pytest.mark.parametrize("zones", [[], [{"name": "far", "polygon_m": box(-8, 4, -7, 5), "speed_m_s": 0.5}]])
+def test_a_limit_comes_into_force_only_after_a_fast_robot_has_slowed_down(zones):
+    world = halls([[-6, -3], [-6, 3]], [[7, -3], [-6, 3]], zones=zones)
+    world["vehicles"]["heavy"] = {"kind": "rover", "speed_m_s": 1.0, "lag_s": 0.5, "braking_m_s2": 0.5}
+    world["robots"][0]["vehicle"] = "heavy"
+    sim = Simulation(world)
+    until(sim, lambda state: state.velocities[0, 0] > 0.8)
+    slow = {"name": "slow", "polygon_m": box(-7, -5, 7, 0), "speed_m_s": 0.2}
+    sim.update_site(world | {"zones": [*zones, slow]})
+    until(sim, lambda _: versions(sim)[0] == 2)
+    assert np.linalg.norm(sim.state.velocities[0]) < 0.2
+
+
 def test_the_lease_on_a_removed_zone_ends_and_those_that_waited_go_on():
     room = {"name": "room", "polygon_m": box(-1, -5, 8, 5), "capacity": 1}
     world = halls([[-3, -3], [-6, 3]], [[4, -3], [4, 3]], zones=[room])
