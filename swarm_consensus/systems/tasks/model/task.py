@@ -156,7 +156,7 @@ def content_of(task: StoredTask) -> bytes:
     """Return a digest that is the same for each repetition of a submission, also after a place has been moved."""
     stops = tuple([replace(stop, x=0, y=0, z=None) if stop.name else stop for stop in task.stops])
     data = msgspec.json.encode(read_data(task.data), order="sorted").decode()
-    area = task.area and replace(task.area, has_margin=True)  # which the submitter derives
+    area = task.area and astuple(task.area)[:-1]  # without `has_margin`, which the submitter derives
     plain = astuple(replace(task, area=area, stops=stops, robots=tuple(sorted(task.robots)), data=data))
     fields = plain if task.due_s else plain[:-1]  # as in the digests that version 0.5.0 has stored
     return blake2b(msgspec.msgpack.encode(fields), digest_size=CONTENT).digest()
