@@ -130,7 +130,7 @@ def test_a_site_has_no_trap_livelock_or_empty_battery(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.release
-@pytest.mark.parametrize("seed", [*range(7), 508, 1199, 1208, 2256])  # the last four have each shown a fault
+@pytest.mark.parametrize("seed", [*range(7), 508, 1199, 1208, 2157, 2256])  # the last five have each shown a fault
 def test_a_site_works_on_through_updates_and_their_faults(seed: int) -> None:
     assert not failures(run(update_case(seed)))
 

@@ -122,6 +122,19 @@ def test_a_robot_on_its_way_to_a_charger_backs_out_of_a_jam():
     until(sim, lambda state: state.positions[1, 0] > 3.0)
 
 
+def test_a_robot_whose_permit_expires_on_the_way_does_not_wait_unheard_in_front_of_the_dock():
+    """The dock has coverage, but not the side from which the robot comes."""
+    keys = {
+        "radio": {"range_m": 3, "access_points_m": [[-8, 0], [5, 2]]},
+        "docks": [{"name": "dock", "position_m": [3.2, 0], "reach_m": 0.5}],
+        "battery": {"capacity_j": 1e5, "start": {"r0": 0.05}},
+        "agreement": {"computers": ["server"], "voters": ["server"], "permits": {"lease_s": 8, "renew_s": 1}},
+        "duration_s": 50,
+    }
+    sim = Simulation(scanning([[-7, 0]], **keys))
+    until(sim, lambda state: state.time > 1 and state.status[0].errand == "charging at dock")
+
+
 def test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio(monkeypatch):
     monkeypatch.setattr(scanners.Scene, "add_to", lambda *_: None)
     radio = {"range_m": 40, "partitions": [{"from_s": 4, "until_s": 90, "groups": [["r0"]]}]}
@@ -227,6 +240,19 @@ def test_a_delivery_in_a_dead_spot_outlasts_its_lease_and_is_reported_on_the_nex
     assert states[-2:] == ["active", "done"]
     assert states.count("active") == 1
     assert requests == {("order/1/0", 1), ("order/1/1", 1)}
+
+
+def test_a_robot_that_returns_into_contact_does_not_turn_in_to_a_station_on_its_way():
+    """The first stop uses up a third of its time, and the second would leave it none to return."""
+    shelf = {"name": "shelf", "at_m": [-2, 2.5], "heading_rad": math.pi / 2, "approach_m": 0.8}
+    stops = [{"at_m": [3, 0], "stay_s": 6}, {"place": "shelf", "stay_s": 20}]
+    keys = {"places": [shelf], "mission": {"behaviour": "tasks"}, "tasks": [{"name": "order", "stops": stops}]}
+    sim = Simulation(with_base([0, 0], control={"unheard_s": 48}, **keys))
+    until(sim, lambda state: state.time > 1 and state.status[0].reason is Reason.OUT_OF_CONTACT)
+    assert sim.state.positions[0, 0] > 1.0
+    until(sim, lambda state: state.positions[0, 0] < -5.0 or state.positions[0, 1] > 2.0)
+    assert sim.state.positions[0, 0] < -5.0
+    until(sim, lambda _: sim.tasks()[0].state == "done")
 
 
 def test_the_status_names_the_key_if_a_link_holds_a_delivery_back():

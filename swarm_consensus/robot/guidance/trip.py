@@ -47,6 +47,7 @@ _DETOUR: Final = 0.5  # m in any direction that count as progress, the first tim
 _TURNING: Final = 0.2  # rad/s, beyond the noise of odometry
 _FACING: Final = 0.15  # rad
 _WAITING: Final = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
+_DIVERSIONS: Final = (Source.LAY_BY, Source.DEAD_SPOT)
 
 
 class TripOutcome(Enum):
@@ -129,6 +130,7 @@ class Trip:
         self.must_stand = False
         self.docking_error: ControllerResult | None = None
         self._is_closed = False  # the destination is in an area that will open again
+        self._is_diverted = False  # one of `_DIVERSIONS` drove in the last tick
         self._passed = 0.0  # s for which the setpoint has been there
         self._positioning: Positioning | Docking | None = None
         self._context: TickContext | None = None
@@ -140,8 +142,12 @@ class Trip:
         return self._goal if place is None or self.is_there else TripGoal(spatial(place), 0.0)
 
     def intent(self, takes_pose: bool = True) -> Intent:
-        """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself."""
+        """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself.
+
+        It does not take over a robot that passes by on its way into radio contact, which may have little time left.
+        """
         positioning = self._positioning
+        takes_pose = takes_pose and not self._is_diverted
         awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
         if self._is_shut:  # only the log can open it
             return Intent(goal=self.goal, awaits_log=True)
@@ -207,6 +213,7 @@ class Trip:
         if self._positioning is not None and self.outcome is not TripOutcome.ARRIVED and _is_corrected(context):
             self._positioning.note_correction()
         self._context = context
+        self._is_diverted = self._robot.intents.driver in _DIVERSIONS
         if not self.is_there:
             self._queue.update(context, is_held_up=self.watch.idle > _HELD_UP_S)
             is_trying = is_trying and not self._queue.awaits_turn

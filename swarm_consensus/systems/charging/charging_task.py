@@ -71,7 +71,7 @@ class ChargingTask:
     closed: tuple[int, ...] = ()  # docks that the robot must not enter
     token: Token | None = None  # to present to the dock
     turn: int = FIRST + 1  # priority among robots blocked by links; lower goes first
-    awaits_news: bool = False  # only a message can end its wait: a permit, or the reopening of a zone
+    awaits_news: bool = False  # only a message can end its wait: a permit, a position, or the reopening of a zone
 
 
 def _open(_: Array, __: Array) -> bool:
@@ -459,7 +459,7 @@ class ChargingPlanner:
         if opened is None and apart[dock] < self.keep[dock] + EDGE:
             unplaced = [self._config.roster[robot].name for robot in self.occupancy.unplaced(dock, neighbours)]
             why = f": {', '.join(unplaced[:3])} may be on it" if unplaced else ""
-            return ChargingTask(f"waiting at {name}{why}", None, closed)
+            return ChargingTask(f"waiting at {name}{why}", None, closed, awaits_news=True)
         # not at the edge, where link constraints may hold the robot outside the charging radius
         there = apart[dock] < 2.0 * self.docks[dock].reach - self.keep[dock] + NEAR
         token = Token(dock, number, grant.token) if opened is not None and there else None
