@@ -112,6 +112,7 @@ class UpdateScript(Script):
     """One to three updates follow each other, of which the last may go back. Each meets a fault in one of its stages.
 
     The run is settled when all robots and the gateway have the last version, and a delivery has been done since.
+    A trap or a livelock fails the run, but ends it only once the updates are over, so that it hides no fault of theirs.
     """
 
     calm_s = float("inf")
@@ -126,6 +127,7 @@ class UpdateScript(Script):
         self._due = between(rng, 3.0, 20.0)  # s, of the next update
         self._fault: tuple[str, str] | None = None  # and the stage at which it begins
         self._ends: float | None = None  # s, the present fault
+        self._versions: set[int | None] = set()  # that the robots have; None for one that is off
         self._has_last_order = False
         self._is_settled = False
         self.updates: list[SiteUpdate] = []
@@ -150,12 +152,14 @@ class UpdateScript(Script):
             statuses, executors.decks, executors.acting, has_orders, has_fault, (), gateway.reached, gateway.alarms
         )
         self.judge.look(sight)
-        self.findings = [each for each in self._found() if each.kind != JAM]
+        self._versions = {status and status.site_version for status in statuses}
+        postponed = (JAM,) if self._has_one_version else (JAM, "trap", "livelock")
+        self.findings = [each for each in self._found() if each.kind not in postponed]
         self._disturb(statuses)
         if engine.tick % engine.scenario.control.rate_hz == 0:
             self.warehouse.step()
             self._update()
-            self._give_orders(statuses)
+            self._give_orders()
             versions = [status and status.site_version for status in statuses]
             self._tell(
                 "\n    ".join([f"{engine.time:.0f} s: {self.updates[-1:]} {versions}", *self.judge.states(sight)])
@@ -163,6 +167,10 @@ class UpdateScript(Script):
 
     def _found(self) -> list[Finding]:
         return [*self.executors.findings, *self.warehouse.findings, *self.judge.findings]
+
+    @property
+    def _has_one_version(self) -> bool:
+        return not self._left and self._is_calm and self._versions == {self.updates[-1].version}
 
     @property
     def _is_calm(self) -> bool:
@@ -224,7 +232,7 @@ class UpdateScript(Script):
         for robot in hit if how == "off" else ():
             engine.switch_off(robot)
 
-    def _give_orders(self, statuses: Sequence[Status | None]) -> None:
+    def _give_orders(self) -> None:
         warehouse, client = self.warehouse, self.gateway.client
         if self._left or not self._is_calm:
             is_due = len(warehouse.open) < 2
@@ -232,10 +240,7 @@ class UpdateScript(Script):
             is_known = client.site.is_current and client.site_versions().version == self.updates[-1].version
             is_due = is_known and not self._has_last_order
             self._has_last_order = self._has_last_order or is_due
-            versions = {status and status.site_version for status in statuses}
-            self._is_settled = (
-                not is_due and self._has_last_order and not warehouse.open and versions == {self.updates[-1].version}
-            )
+            self._is_settled = not is_due and self._has_last_order and not warehouse.open and self._has_one_version
         if is_due:
             first, last = self._rng.sample([each.name for each in client.places if each.name.startswith("station")], 2)
             warehouse.order([{"place": first, "action": "load"}, {"place": last, "action": "unload"}])
@@ -245,4 +250,6 @@ class UpdateScript(Script):
 
     def remaining(self, pending: list[Finding]) -> list[Finding]:
         state = f"updates: {self.updates}; open orders: {', '.join(self.warehouse.open)}"
+        if not self._has_one_version:
+            return [Finding("different_versions", f"robots: {self._versions}; {state}"), *self._found()[:1]]
         return self._found() + [Finding("livelock", f"the site has not settled; {state}")] * (not self._is_settled)
