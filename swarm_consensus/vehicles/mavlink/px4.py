@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from swarm_consensus.safety.vehicle import CALM, RESERVE, VehicleModel
-from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.utilities.arrays import Vector, dot
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import px4_projection
 from swarm_consensus.vehicles.mavlink.parameters import (
@@ -159,7 +159,7 @@ class Trajectory:
             rest = self._rest_point(*measured)
             self._hold = self._hold or rest
             command = _plus(command, _plus(self._hold, rest, -1.0), self._gain)
-        self._command = command if measured is None else self._without_windup(command, measured[0])
+        self._command = command if measured is None else self._without_windup(command, *measured)
         velocity = self._velocity(self._position, self._rest)
         ahead = 0.05  # s, about the time to the next setpoint
         change = _plus(self._velocity(*self._after(ahead)), velocity, -1.0)
@@ -181,12 +181,17 @@ class Trajectory:
         root = math.sqrt(self._lag**2 + 2.0 * math.hypot(*gap) / self._braking)
         return _plus((0.0, 0.0, 0.0), gap, 2.0 / (self._lag + root))
 
-    def _without_windup(self, command: Vector, measured: Vector) -> Vector:
-        """Drop the part of a command that leads further away from a vehicle that is beyond its tracking bound."""
-        error = _plus(self._position, measured, -1.0)
+    def _without_windup(self, command: Vector, position: Vector, velocity: Vector) -> Vector:
+        """Move away no faster than a vehicle that lags by more than its tracking bound, as at its top airspeed.
+
+        Stopping instead would brake that vehicle too, since it gets the acceleration.
+        """
+        error = _plus(self._rest, self._rest_point(position, velocity), -1.0)
         length = math.hypot(*error)
-        outwards = command[0] * error[0] + command[1] * error[1] + command[2] * error[2]
-        return _plus(command, error, -outwards / length**2) if length > self._leash and outwards > 0.0 else command
+        if length <= self._leash:
+            return command
+        allowed = max(dot(velocity, error) / length - self._gain * (length - self._leash), 0.0)
+        return _plus(command, error, -max(dot(command, error) / length - allowed, 0.0) / length)
 
 
 def _plus(a: Vector, b: Vector, factor: float) -> Vector:
