@@ -6,6 +6,10 @@ import pytest
 from campaign.findings import failures
 from campaign.runs import run
 from campaign.surveys.search import survey_case, windy_case
+from two_halls import until
+
+from swarm_consensus import Simulation
+from swarm_consensus.robot.messages import LifeState
 
 REPAIRED = (57, 102, 220, 257, 269, 417, 523, 1160)  # each has shown a fault of its own
 
@@ -19,6 +23,17 @@ def test_surveys_come_home_with_their_pictures(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.release
-@pytest.mark.parametrize("seed", [*range(5), 5000, 5001, 5005])
+@pytest.mark.parametrize("seed", [*range(5), 5000, 5001, 5005, 6005])
 def test_drones_land_with_their_reserve_in_wind_and_with_aged_batteries(seed: int) -> None:
     assert not failures(run(windy_case(seed)))
+
+
+@pytest.mark.slow
+@pytest.mark.release
+def test_a_drone_that_a_lost_neighbour_keeps_below_the_floor_lands_again() -> None:
+    """The neighbour fails while both climb from a slope. Waiting for the battery would leave too little to land."""
+    case = windy_case(5008)
+    sim = Simulation(case.world, seed=case.seed, physics="kinematic")
+    until(sim, lambda state: state.time > 30 and "cannot climb" in state.status[1].errand)
+    until(sim, lambda state: state.status[1].state is not LifeState.LANDING and state.positions[1, 2] < 12.0)
+    assert sim.state.time < 120.0

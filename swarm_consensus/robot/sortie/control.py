@@ -227,7 +227,14 @@ class SortieControl:
         inputs.drained = charge is not None and reserve is not None and charge <= reserve
         self.faults.note_contact(cut_off, charge is not None and not inputs.drained)
         is_cut_off = (cut_off and not self.faults.awaits_grounded) or self._active_orders.uncertain
-        self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE)
+        self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE, self._is_below_floor())
+
+    def _is_below_floor(self) -> bool:
+        """Return whether a drone that is free to fly is too near the terrain to move horizontally."""
+        rule, (x, y, z) = self._geofence.ground_rule, self._shield.setpoint
+        if rule is None or self.vehicle.state is not LifeState.IN_SWARM or self.halted is not None:
+            return False
+        return z < rule.limits(x, y, x, y)[0]
 
     def _watch_climb(self, context: TickContext) -> None:
         """Check whether the climb after a take-off has reached its altitude, or has taken too long."""

@@ -23,6 +23,7 @@ class FaultTimers:
         self._disk_fault_ticks = 0
         self._error_ticks = 0
         self._failsafe_ticks = 0
+        self._low_ticks = 0
         self.cut_off_ticks = 0
         self.disk_fault: Hold | None = None
         self.expects_battery_change = False  # at the last contact, its quorum depended on drones on the ground
@@ -33,7 +34,9 @@ class FaultTimers:
         may_hover = has_charge and self._config.battery_reserve is not None and not self._config.stacked
         self.awaits_grounded = is_cut_off and self.expects_battery_change and may_hover
 
-    def update(self, is_cut_off: bool, is_in_failsafe: bool) -> None:
+    def update(self, is_cut_off: bool, is_in_failsafe: bool, is_below_floor: bool) -> None:
+        """A drone that `is_below_floor` may only climb, which a neighbour can prevent for good."""
+        self._low_ticks = self._low_ticks + 1 if is_below_floor else 0
         self.cut_off_ticks = self.cut_off_ticks + 1 if is_cut_off else 0
         self._failsafe_ticks = self._failsafe_ticks + 1 if is_in_failsafe else 0
         self._error_ticks += self._errors.hold is not None
@@ -59,6 +62,8 @@ class FaultTimers:
             return Hold(Reason.FAULT, "an internal error has stopped it")
         if self.cut_off_ticks >= self._config.land_after:
             return Hold(Reason.NO_QUORUM, "cut off from the swarm")
+        if self._low_ticks >= self._config.land_after:
+            return Hold(Reason.NO_CLEARANCE, "it cannot climb clear of the terrain; move it away from the others")
         if self._failsafe_ticks > _FAILSAFE_S * self._config.rate:
             return Hold(Reason.VEHICLE, "the vehicle does not follow commands")
         return None
