@@ -155,6 +155,7 @@ a robot switches to a site that it does not meet: test/systems/site_updates/test
 a robot takes the whole gap: test/safety/test_teammate_rule.py::test_both_nodes_may_fail_at_full_speed
 a robot that is behind keeps asking for reads: test/systems/shared_log/test_reads_while_behind.py::test_reads_that_cannot_be_served_are_asked_for_rarely[500-6]
 a robot that keeps failing stays in service: test/systems/tasks/deliveries/test_loads.py::test_a_broken_robot_leaves_service_and_no_order_fails[False-3]
+a robot that meets its first speed limit counts as at rest: test/systems/site_updates/test_updates.py::test_a_limit_comes_into_force_only_after_a_fast_robot_has_slowed_down[zones0]
 a robot that was retired by force stays away: test/worlds/test_true_bodies.py::test_robots_allow_for_a_retired_robot_that_never_heard_of_it_and_is_a_quorum_by_itself
 a robot turns in a shut door: test/systems/zones/test_door_requests.py::test_a_robot_that_is_put_down_against_a_shut_door_does_not_even_turn
 a robot with holes vouches for names: test/systems/tasks/board/test_history.py::test_a_robot_that_lacks_endings_vouches_for_no_name

@@ -36,6 +36,18 @@ a robot reports the joint stage before it obeys both sites:
   new: 'True'
   origin: docs/specification/site-updates.md
   guarantee: site updates
+a robot judges its speed by the zones of the old site:
+  file: safety/speed_limits.py
+  old: self._is_outdated = True
+  new: pass
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a robot that meets its first speed limit counts as at rest:
+  file: safety/speed_limits.py
+  old: self._bound.note(self._fastest)
+  new: pass
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
 new walls do not wait for a robot that drives by its scans:
   file: systems/site_updates/excuses.py
   old: config.teammates is not None and not has_same_floor(old, new)

@@ -156,3 +156,13 @@ def test_a_task_goes_to_the_robot_that_is_there_first_and_not_to_the_nearest() -
     until(sim, lambda _: [row.state for row in sim.tasks()] == ["done"])
     assert sim.state.positions[1, 0] > -1.5
     assert sim.state.positions[0, 0] > 2.0
+
+
+def test_the_limits_of_a_new_site_count_as_met_only_after_a_look_at_its_zones():
+    rule = SpeedLimits(rover(), 1.2, PERIOD)
+    rule.observe([])
+    assert rule.is_met
+    rule.follow_site(is_first=False)
+    assert not rule.is_met
+    rule.observe([])
+    assert rule.is_met
