@@ -190,6 +190,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     texts |= {name: argument(name) for name in optional if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
     own |= {name: argument(name).lower() == "true" for name in SWITCHES if argument(name)}
+    own |= {"battery_full": 1.0} if argument("driver") == "mavlink" else {}
     variables = on_board_variables() if own.get("on_board", argument("link") == "udp") else {}  # for the drivers
     if size := argument("record_mb"):
         if not size.isdecimal():

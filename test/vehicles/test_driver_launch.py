@@ -52,6 +52,7 @@ def test_a_driver_gets_its_parameters_and_shares_the_robots_topics() -> None:
     assert "connection: udpin:127.0.0.1:14550" in told
     assert "configure: true" in told
     assert "system: 0" in told
+    assert "battery_full: 1.0" in Path(nodes["robot_node"]._Node__expanded_parameter_arguments[-1][0]).read_text()
 
 
 def test_motion_capture_replaces_the_odometry_of_the_base() -> None:
