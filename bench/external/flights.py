@@ -27,9 +27,10 @@ from typing import Any
 import numpy as np
 from sitl import faults, px4_cases
 from sitl.arducopter import ArduCopter
+from sitl.field_day import field_day
 from sitl.lockstep import Field
 from sitl.pictures import against_auto, photograph
-from sitl.programs import CONTACT, LOW, crossing, isolate, site
+from sitl.programs import CONTACT, LOW, Judge, crossing, isolate, site
 from sitl.px4 import Px4
 from sitl.real_time import two_sorties
 from sitl.steps import Start, airborne, arrive, boot, land, sortie
@@ -290,7 +291,10 @@ CASES: dict[str, Callable[[Start], Field]] = {
     **{f"px4_{name}": partial(case, kind=Px4) for name, case in faults.CASES.items()},
     **{f"px4_{name}": case for name, case in px4_cases.CASES.items()},
 }
-REAL_TIME = {f"ros_{kind.name}_{count}": (kind, count) for kind in (ArduCopter, Px4) for count in (2, 4)}
+REAL_TIME: dict[str, Callable[[ExitStack, Path], Judge]] = {
+    **{f"ros_{kind.name}_{n}": partial(two_sorties, kind=kind, count=n) for kind in (ArduCopter, Px4) for n in (2, 4)},
+    **{f"field_day_{kind.name}": partial(field_day, kind=kind) for kind in (ArduCopter, Px4)},
+}
 
 
 def main() -> None:
@@ -309,7 +313,7 @@ def main() -> None:
             folder = (chosen.keep or Path(stack.enter_context(tempfile.TemporaryDirectory()))).resolve() / case
             folder.mkdir(parents=True)
             if case in REAL_TIME:
-                judge = two_sorties(stack, folder, *REAL_TIME[case])
+                judge = REAL_TIME[case](stack, folder)
             else:
                 judge = CASES[case](partial(Field, stack, folder)).judge
         if case.startswith("plain_gps") and "perfect" in rows:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import struct
+import time
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
@@ -72,6 +73,7 @@ class ArduCopter(Sitl):
     with_battery: ClassVar = {"BATT_CAPACITY": 7000}
     with_camera: ClassVar = {"CAM1_TYPE": 1, "SERVO9_FUNCTION": 10}
     with_gnss_height: ClassVar = {"EK3_SRC1_POSZ": 3}
+    started = 0  # s, the Unix time at which its clock began; its GNSS time counts from there
     _line: SerialEnd | None = None
     _sticks: tuple[int, ...] = ()  # us: roll, pitch, throttle, yaw
 
@@ -85,9 +87,11 @@ class ArduCopter(Sitl):
         own, values = self._folder / "own.parm", PORTS | rate | for_all_versions(parameters)
         own.write_text("".join(f"{name} {value:.9g}\n" for name, value in values.items()))
         altitude, heading = ORIGIN.altitude + self.ground, 70 * self._number % 360
+        self.started = int(time.time())
         command = [
             named("SWARM_ARDUCOPTER"),
             *("--model", "+", "--speedup", "1", f"-I{self._number}"),
+            *("--start-time", str(self.started)),
             *("--home", f"{self._place[0]:.8f},{self._place[1]:.8f},{altitude},{heading}"),
             *("--defaults", f"{named('SWARM_ARDUCOPTER_DEFAULTS')},{own}"),
             *("--serial0", f"udpclient:127.0.0.1:{19410 + self._number}"),

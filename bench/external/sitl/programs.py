@@ -283,13 +283,14 @@ class Judge:
         self.misses: list[str] = []
         self.figures: dict[str, Any] = {}
         self.beyond = [-math.inf, -math.inf]  # m, largest position error minus its bound: horizontal, vertical
-        self._armed = [False] * len(programs)
+        self._armed: dict[int, bool] = {}
 
     def observe(self) -> None:
         """Read the ground truth, check for arming without an order, and update the minimum distance."""
         for i, program in enumerate(self.programs):
             program.observe()
-            self.expect(self.ordered or self._armed[i] or not program.armed, f"drone_{i + 1} armed without an order")
+            may_run = self.ordered or self._armed.get(i)
+            self.expect(may_run or not program.armed, f"drone_{i + 1} armed without an order")
             self._armed[i] = program.armed
         for first, second in combinations(self.programs, 2):
             self.nearest = min(self.nearest, math.dist(first.position, second.position))
