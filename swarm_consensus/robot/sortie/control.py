@@ -227,7 +227,8 @@ class SortieControl:
         inputs.drained = charge is not None and reserve is not None and charge <= reserve
         self.faults.note_contact(cut_off, charge is not None and not inputs.drained)
         is_cut_off = (cut_off and not self.faults.awaits_grounded) or self._active_orders.uncertain
-        self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE, self._is_below_floor())
+        is_low = not cut_off and self._is_below_floor()
+        self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE, is_low)
 
     def _is_below_floor(self) -> bool:
         """Return whether a drone that is free to fly is too near the terrain to move horizontally."""
