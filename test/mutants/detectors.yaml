@@ -138,6 +138,7 @@ a robot drives off during an action: test/systems/tasks/deliveries/test_loads.py
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
+a robot judges its speed by the zones of the old site: test/systems/zones/test_speed_limits.py::test_the_limits_of_a_new_site_count_as_met_only_after_a_look_at_its_zones
 a robot keeps the vote of a computer: test/systems/shared_log/test_computers.py::test_a_robot_takes_the_vote_while_the_computer_reboots_and_gives_it_back
 a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
