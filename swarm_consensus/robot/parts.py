@@ -51,7 +51,7 @@ class Parts:
         clearance, fleet = wall_clearance(config), self.admission.fleet
         orders = self.orders = ActiveOrders(config.task)
         geofence = self.geofence = Geofence(config, turning_clearance(config))
-        planner = self.planner = PathPlanner(config, clearance)
+        planner = self.planner = PathPlanner(config, clearance, geofence)
         systems = self.systems = Components()
         intents = self.intents = Intents()
         self.controller = intents.controller

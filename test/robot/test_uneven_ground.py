@@ -155,6 +155,15 @@ def test_survey_passes_over_a_hedge_on_a_slope_or_leaves_it_out_and_no_drone_lan
     assert over or height == 10
 
 
+def test_corner_of_a_path_is_below_the_ceiling_although_the_goal_on_a_hill_is_higher():
+    mast = {"polygon_m": [[18, -4], [22, -4], [22, 4], [18, 4]], "height_m": 100}
+    with Simulation(hilly_world(slope, [[-30, -30], [180, 30]], [0, 0, 30], obstacles=[mast])) as sim:
+        start = sim.step().positions[0]
+        x, y, z = sim._loop.agents[0].parts.planner.ahead(start, np.array((150.0, 0.0, slope(150, 0) + 35)))
+    assert x < 25
+    assert z < slope(x, y) + 40
+
+
 def test_ground_hit_is_a_contact():
     world = hilly_world(slope, [[-40, -20], [40, 20]], [20, 0, 9], mission={"behaviour": "wait"}, duration_s=8)
     world["gusts"] = [{"from_s": 1, "until_s": 8, "push_m_s2": [0, 0, -30]}]

@@ -105,11 +105,20 @@ class TerritoryShapes:
         return shape if is_enough and all(reached.covers(each) for each in required) else None
 
     def ahead(self, shape: shapely.Polygon, goal: tuple[float, float] | None) -> shapely.Polygon | None:
-        """Return the part of a territory that the robot needs on its way to a goal, m, or to stay where it is."""
+        """Return the part of a territory that the robot needs on its way to a goal, m, or to stay where it is.
+
+        Each such part is a little narrower than the last. None if it would no longer lead there.
+        """
         here = self._neighbours.here
         way = [] if goal is None else [shapely.LineString(self._planner.way(here.points[0][:2], np.array(goal)))]
         needed = _wider(shapely.union_all([segment_of(here), *way]), self.clearance + 2.0 * self._leeway)
-        return self._own_part(needed.intersection(shape.buffer(-0.5 * _GAP, join_style="mitre")))
+        part = self._own_part(needed.intersection(shape.buffer(-0.5 * _GAP, join_style="mitre")))
+        if part is None or goal is None:
+            return part
+        passable = shapely.get_parts(self.inner(part).buffer(-2.0 * _GAP))
+        reached = shapely.union_all(passable[shapely.dwithin(passable, segment_of(here), self._leeway)])
+        target = shapely.Point(goal)
+        return part if reached.distance(target) <= self.inner(shape).distance(target) + self._leeway else None
 
     def clear_of_lost(self, area: shapely.Geometry, place: tuple[float, float]) -> tuple[float, float] | None:
         """Return the point of an area nearest to a place that is well outside the regions of all lost robots, m."""

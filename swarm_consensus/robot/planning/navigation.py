@@ -30,6 +30,7 @@ from swarm_consensus.motion.planning.wide_corners import WideCorners, widest_off
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.clearances import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
@@ -167,16 +168,20 @@ def _narrows(
 
 
 class PathPlanner:
-    """Plans one robot's paths to its goal, to docks and to other robots. `clearance` from walls is in m."""
+    """Plans one robot's paths to its goal, to docks and to other robots. `clearance` from walls is in m.
 
-    def __init__(self, config: AgentConfig, clearance: float) -> None:
+    With a `geofence`, the corners of a drone's path lie between the floor and the ceiling above the terrain. The drone
+    would otherwise spend its speed on a climb that it may not make, and creep around them.
+    """
+
+    def __init__(self, config: AgentConfig, clearance: float, geofence: Geofence | None = None) -> None:
         self._config = config
+        self._geofence = geofence
         self.clearance = clearance
         self.budget = Budget(PER_TICK)  # of all searches of this robot
         self._planners = RobotPlanners(self.budget, _traffic_of(config))
         self._dims = config.vehicle.dims
         self._walls = planning_walls(config)
-        self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
         self._change: Work[None] | None = None  # of the map; the old paths serve until it has ended
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
@@ -418,6 +423,10 @@ class PathPlanner:
         ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
         if self._corners is not None and ahead is not goal and not self.dead:
             ahead = self._corners.aim(position, ahead, goal)
+        geofence = self._geofence
+        if ahead is not goal and geofence is not None and geofence.ground_rule is not None:
+            x, y, z = ahead.tolist()
+            ahead = np.array((x, y, geofence.above_ground(x, y, z)))
         return ahead if self._mapper is None else self._mapper.paths.around(position, goal, ahead)
 
     def past_walls(self, position: Array, goal: Array) -> Array:
@@ -436,7 +445,7 @@ class PathPlanner:
         """Return the waypoint function for the mission's goal; None without a goal or without walls."""
         if goal is None or (self._paths is None and self._mapper is None):
             return None
-        if self._goes_alone:
+        if self._dims == 2 or not self._config.blocking:  # it needs no line of sight over walls
             return self._waypoint
         return partial(self._waypoint, followers=neighbours.positions(neighbours.links.maintained))
 
