@@ -190,7 +190,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     texts |= {name: argument(name) for name in optional if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
     own |= {name: argument(name).lower() == "true" for name in SWITCHES if argument(name)}
-    own |= {"battery_full": 1.0} if argument("driver") == "mavlink" else {}
+    defaults = [{"battery_full": 1.0}] if argument("driver") == "mavlink" else []  # params_file overrides these
     variables = on_board_variables() if own.get("on_board", argument("link") == "udp") else {}  # for the drivers
     if size := argument("record_mb"):
         if not size.isdecimal():
@@ -223,7 +223,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
             on_exit=ended,
         )
 
-    nodes = [node("robot_node", [*map(str, files), own])]
+    nodes = [node("robot_node", [*defaults, *map(str, files), own])]
     handlers = [RegisterEventHandler(OnShutdown(on_shutdown=raise_failures))]
     if base in NEEDS_DEADMAN:
         nodes.append(node("deadman", []))

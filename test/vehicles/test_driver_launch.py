@@ -52,7 +52,14 @@ def test_a_driver_gets_its_parameters_and_shares_the_robots_topics() -> None:
     assert "connection: udpin:127.0.0.1:14550" in told
     assert "configure: true" in told
     assert "system: 0" in told
-    assert "battery_full: 1.0" in Path(nodes["robot_node"]._Node__expanded_parameter_arguments[-1][0]).read_text()
+
+
+def test_parameter_file_overrides_the_battery_scale_of_the_mavlink_driver(tmp_path: Path) -> None:
+    (own := tmp_path / "own.yaml").write_text("/**: {ros__parameters: {battery_full: 100.0}}")
+    robot = launched(driver="mavlink", connection="udpin:127.0.0.1:14550", params_file=str(own))["robot_node"]
+    files = [yaml.safe_load(Path(name).read_text()) for name, _ in robot._Node__expanded_parameter_arguments]
+    scales = [node["ros__parameters"].get("battery_full") for file in files for node in file.values()]
+    assert list(filter(None, scales)) == [1.0, 100.0]  # the last one applies
 
 
 def test_motion_capture_replaces_the_odometry_of_the_base() -> None:
