@@ -4,7 +4,8 @@ The vehicle model predicts the velocity from the commands. The vehicle is late i
 predicted, but repeat earlier ones. Wind, a slope or a stall causes changes that no delay explains. Constant commands
 reveal no delay, but a delay makes the tracking controller oscillate. Where that is too weak to be sure, a multirotor
 adds a short vertical motion to its commands. A multirotor is also in time if its stopping point moves as commanded,
-as under the PX4 driver, although its velocity then changes more slowly the faster it flies.
+as under the PX4 driver, although its velocity then changes more slowly the faster it flies. At its top airspeed it is
+slower than commanded, and brakes only once the command has fallen to its speed. That is not a delay either.
 
 A late vehicle is commanded zero, except for a short probe that takes it nowhere: a rover turns on the spot, and a
 multirotor climbs or sinks a little. The robot resumes when the vehicle has answered two probes in time, or on
@@ -31,6 +32,7 @@ _PERSISTS: Final = 5  # windows for which a delay must fit; a gust can resemble 
 _UNEXPLAINED: Final = 0.5  # share of the squared changes that a delay may leave unexplained
 _SUSPECT: Final = 0.97  # likewise, for a suspicion
 _LEAST: Final = 0.15  # m/s, or that share of a top speed below 1 m/s; smaller errors of the prediction are noise
+_SHORTFALL: Final = 0.5  # m/s below all predictions that a delay could explain, at which a multirotor is at its limit
 _PROBE_S: Final = 0.4
 _VERTICAL: Final = 1.4  # m/s, most that is probed or compared; an autopilot at its vertical limit would seem late
 _CYCLE_S: Final = 3.0  # s from one probe to the next, without the vehicle's lag
@@ -126,13 +128,18 @@ class ResponseMonitor:
             return 0
         misfit, delay = min([(measured.misfit(predicted, each), each) for each in range(_LONGEST + 1)])
         otherwise = min(timely, measured.misfit(predicted, 1), measured.misfit(_Changes(), 0))  # the last: no response
-        if delay <= self._tolerated:
+        if delay <= self._tolerated or (self._flies and self._was_at_limit()):
             return 0
         for each in range(self._tolerated if self._flies else 0):
             otherwise = min(otherwise, measured.misfit(self._alternative.changes, each))
         if misfit < _SUSPECT * otherwise and self._flies and not self._excites:
             self._excites = self._quiet
         return delay if misfit < _UNEXPLAINED * otherwise else 0
+
+    def _was_at_limit(self) -> bool:
+        """Return whether the horizontal speed was lower in a compared window than any delay explains."""
+        measured, predicted = self._measured.speeds(), self._predicted.speeds()
+        return any(measured[at] < min(predicted[at : at + _LONGEST + 1]) - _SHORTFALL for at in range(_COMPARED))
 
     def excited(self, command: VelocityCommand) -> VelocityCommand:
         """Return a tracking command, to which a multirotor that may be late adds a pulse up and one down."""
@@ -242,6 +249,15 @@ class _Changes:
         self._z = 0.0
         self._count = 0
         return True
+
+    def speeds(self) -> list[float]:
+        """Return the horizontal speed in each window, m/s; newest first."""
+        x, y, _ = self._mean or (0.0, 0.0, 0.0)
+        speeds = []
+        for east, north, _ in self.changes:
+            speeds.append(math.hypot(x, y))
+            x, y = x - east, y - north
+        return speeds
 
     def misfit(self, other: _Changes, delay: int) -> float:
         """Return the sum of the squared differences to the other's changes, `delay` windows earlier."""

@@ -14,6 +14,7 @@ from swarm_consensus.robot.sortie.drag import DragEstimator
 from swarm_consensus.robot.sortie.endurance import Endurance
 from swarm_consensus.robot.sortie.flight_times import FlightTimes
 from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.scenario.models import model_of
@@ -148,3 +149,16 @@ def test_check_foresees_the_time_of_a_flight(slope, height):
     values = world(slope, height, 260, 1200)
     (line,) = SYSTEM.forecasts(parse_values(values))
     assert 60.0 * float(re.search(r"about ([\d.]+) min", line)[1]) == pytest.approx(len(flight(values)) / 10, rel=0.15)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("autopilot", [pytest.param("ardupilot", marks=pytest.mark.release), "px4"])
+def test_drone_that_turns_home_at_its_top_airspeed_does_not_seem_to_respond_late(autopilot):
+    fault = {"robot": "drone_1", "kind": "low_battery", "at_s": 40, "charge": 0.21}
+    values = world(0.0, 10, 300, 900, autopilot=autopilot, wind_m_s=[-6, 0], airspeed_m_s=10, faults=[fault])
+    values["vehicles"]["copter"] |= {"speed_m_s": 12, "tracking_m": 3.5}
+    values["control"] |= {"margin_m": 0.6}
+    with Simulation(values) as sim:
+        statuses = [sim.step().status[0] for _ in range(500)]
+    assert "returning home" in statuses[-1].errand
+    assert not any(status.reason is Reason.TRACKING_ERROR for status in statuses)
