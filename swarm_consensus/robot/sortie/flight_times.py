@@ -48,11 +48,16 @@ class FlightTimes:
         return _HANDOVER_S + self.over_slope(0.0, climb, self.speed) + way + rest
 
     def homeward(self, here: Vector, pad: Vector, length: float, speed: float) -> float:
-        """Return the time from a place to the touchdown, s. The arguments are as for `outward`."""
+        """Return the time from a place to the touchdown, s. The arguments are as for `outward`.
+
+        The drone may be flying away from its pad, so it first brakes, and then flies that distance back.
+        """
+        braking = self._vehicle.stopping(self.speed) if length > 0.0 else 0.0
+        turn = 2.0 * braking / self.speed + braking / speed
         way, altitude = self._way(here, pad, length, speed, max(here[2], pad[2]))
         altitude -= SINK * min(max(altitude - pad[2], 0.0) / CLIMB, length / self.speed)  # on the way
         descent = max(altitude - ground_at(self._terrain, pad[0], pad[1]) - self._column, 0.0)
-        return way + descent / min(SINKING * self.speed, SINK) + _HANDOVER_S + self._column / _COLUMN
+        return turn + way + descent / min(SINKING * self.speed, SINK) + _HANDOVER_S + self._column / _COLUMN
 
     def _way(self, start: Vector, end: Vector, length: float, speed: float, wanted: float) -> tuple[float, float]:
         """Return the time, s, and the last altitude, m, of a way that approaches a `wanted` altitude."""
