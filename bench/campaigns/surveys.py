@@ -7,8 +7,8 @@ that lands with a low battery, and arms it again.
 
 A run fails on a finding of the campaign's judge, such as a contact or a ground hit, on a tracking error beyond its
 bound, on a working drone that lands away from its pad, on a gap that no silent drone explains, and if over 1 % of the
-area is in no named gap and lacks the requested overlap. A drone whose pad a lost or displaced one closes must land at
-the near edge of the closed space.
+area is in no named gap and lacks the requested overlap. A drone whose pad a displaced one closes, or one that is lost
+by its computer or its radio, must land at the near edge of the closed space.
 
 A run counts as a *jam* if it has not ended after 600 s, or if a drone without a territory lands because an outage and
 then battery changes have kept it from a majority for ``land_after_s``.

@@ -101,11 +101,14 @@ class Isolation:
         self._engine = engine
         self._since: dict[int, float] = {}  # s
         self.overdue: set[int] = set()  # for land_after_s: without a territory, no way home is proved
+        self.unheard: dict[int, Array] = {}  # by robot whose radio has failed: where it was then, m
 
     def observe(self) -> None:
         engine, scenario = self._engine, self._engine.scenario
         outages = [each for each in scenario.radio.partitions if each.from_s <= engine.time < each.until_s]
         sides = np.array([any(robot.name in each.groups[0] for each in outages) for robot in engine.robots])
+        places = engine.truth.position[:, :2]
+        self.unheard = {robot: self.unheard.get(robot, places[robot].copy()) for robot in np.flatnonzero(sides)}
         for robot, side in enumerate(sides):
             if 2 * np.count_nonzero(engine.alive & (sides == side)) > len(sides):
                 self._since.pop(robot, None)
@@ -147,6 +150,7 @@ class SurveyDay(Script):
         self._entries: dict[int, OpenTask] = {}  # by robot: the survey on its board, which keeps its gaps when it ends
         self._ending: list[Finding] | None = None  # what is wrong with the survey's ending; None until it has ended
         self._statuses: Sequence[Status | None] = ()
+        self._unheard: dict[int, dict[int, Array]] = {}  # by robot: `Isolation.unheard` when it chose where to land
         engine.observers.append(self._witness)
 
     def begin(self, loop: TickLoop) -> None:
@@ -158,6 +162,9 @@ class SurveyDay(Script):
         if any(status and status.strays for status in statuses):
             self.findings.append(Finding("tracking_error", f"a drone exceeds its bound at {self.engine.time:.0f} s"))
         self._isolation.observe()
+        for robot, status in enumerate(statuses):
+            if status is not None and status.state is LifeState.RETURNING:
+                self._unheard[robot] = self._isolation.unheard
         while self._witness.in_the_field:
             self._check_field_landing(*self._witness.in_the_field.pop())
         self._watch_boards()
@@ -177,7 +184,9 @@ class SurveyDay(Script):
         engine, name = self.engine, self._names[robot]
         if not engine.alive[robot]:
             return
-        is_closed = any(_closes_pad(engine, self._witness, other, robot, pad) for other in self._crashes)
+        lost = self._unheard.pop(robot, {})
+        lost = lost | {other: self._witness.last_seen[other] for other in self._crashes if not engine.alive[other]}
+        is_closed = any(_closes_pad(engine, other, seen, robot, pad) for other, seen in lost.items() if other != robot)
         if robot in self._isolation.overdue and not _holds_territory(self._loop, robot):
             self.findings.append(Finding(JAM, f"{name} was cut off for land_after_s, and has landed"))
         elif not is_closed and not _is_pad_taken(engine, robot, pad):
@@ -244,13 +253,13 @@ def _is_pad_taken(engine: Engine, robot: int, pad: Array) -> bool:
     return np.delete(distances, robot).min() < apart + 1.0 and distances[robot] < 2.0 * apart + HOME
 
 
-def _closes_pad(engine: Engine, witness: Witness, lost: int, robot: int, pad: Array) -> bool:
+def _closes_pad(engine: Engine, lost: int, last_seen: Array, robot: int, pad: Array) -> bool:
     """Return whether a robot's pad may be in the space that a lost drone closes, and it has landed at the near edge."""
     model, position = engine.robots[lost].model, engine.world.truth().position[:, :2]
     travel = model.speed * (2.0 * engine.scenario.control.max_age_s + model.silence + _ROUNDED_S)
     closed = 2.0 * (model.radius + model.reach + model.localisation[0]) + travel + HOME
-    depth = closed - shapely.LineString([witness.last_seen[lost], position[lost]]).distance(shapely.Point(pad[:2]))
-    return not engine.alive[lost] and depth > 0.0 and math.dist(position[robot], pad[:2]) < depth + 2.0 * HOME
+    depth = closed - shapely.LineString([last_seen, position[lost]]).distance(shapely.Point(pad[:2]))
+    return depth > 0.0 and math.dist(position[robot], pad[:2]) < depth + 2.0 * HOME
 
 
 def _judged(entry: OpenTask, witness: Witness, engine: Engine, crashes: dict[int, float]) -> list[Finding]:
