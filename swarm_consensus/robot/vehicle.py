@@ -6,6 +6,7 @@ from importlib import import_module
 from typing import Any, Final
 
 from swarm_consensus.safety.vehicle import LEASH, LIFT, VehicleModel
+from swarm_consensus.utilities.arrays import Vector
 
 CLIMB: Final = 2.3  # m/s, a little below the default limits of ArduPilot and PX4
 SINK: Final = 1.3
@@ -24,6 +25,12 @@ VEHICLES = {
 def pace(model: VehicleModel, limit: float, rate: int) -> float:
     """Return the setpoint's speed limit, m/s: at most `limit`, and at most its allowed lead per tick."""
     return min(limit, LEASH * model.tracking * rate)
+
+
+def within_vertical_limits(velocity: Vector) -> Vector:
+    """Limit a velocity, m/s, to what an autopilot follows. A climb keeps its direction, to clear what lies ahead."""
+    x, y, z = velocity
+    return (x * CLIMB / z, y * CLIMB / z, CLIMB) if z > CLIMB else (x, y, max(z, -SINK))
 
 
 def takeoff_altitude(model: VehicleModel, floor: float, start: float) -> float:

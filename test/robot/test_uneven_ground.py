@@ -188,3 +188,12 @@ def test_pictures_keep_their_height_up_and_down_a_slope_that_exceeds_the_autopil
     downhill = sorted(each.time_s for each in pictures if each.number >= 17)
     assert all(state.velocities[0, 0] < 0.0 for state in states if downhill[0] < state.time < downhill[-1])
     assert not [state.time for state in states if state.status[0].strays or "responds" in state.status[0].text]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("start", "goal", "most"), [(35, 5, 1.3), (5, 35, 2.3)], ids=["down", "up"])
+def test_steep_way_to_a_goal_stays_within_the_vertical_limits_of_the_autopilots(start, goal, most):
+    mission = {"behaviour": "go_to", "goal_m": [40, 0, goal]}
+    with Simulation(hilly_world(lambda *_: 0.0, [[-20, -20], [60, 20]], [0, 0, start], mission=mission)) as sim:
+        heights = [sim.step().status[0].reference[2] for _ in range(80)]
+    assert 10.0 * np.abs(np.diff(heights)).max() == pytest.approx(most, abs=0.01)

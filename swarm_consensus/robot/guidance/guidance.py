@@ -41,6 +41,7 @@ from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.robot.tracking.following import VehiclePose, eased
 from swarm_consensus.robot.tracking.pass_through import PassThrough
 from swarm_consensus.robot.tracking.tracking import STALLED, VehicleTracking
+from swarm_consensus.robot.vehicle import within_vertical_limits
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
@@ -272,6 +273,8 @@ class MotionGuidance:
         law = self.arbiter.law
         if not (law is None or law.is_assisted or tracking.body.strayed or tracking.body.off is not None):
             return MotionRequest(self._paced(original))
+        if tracking.body.traits.trails and not preferred.keeps_course:
+            original = within_vertical_limits(original)
         if (
             self._neighbours.uncertain
             and preferred.pushing

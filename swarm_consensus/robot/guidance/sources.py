@@ -22,7 +22,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import context_of, whole
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.sortie.control import SortieControl
-from swarm_consensus.robot.vehicle import SINK, SINKING
+from swarm_consensus.robot.vehicle import SINKING
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.utilities.arrays import Vector, norm
 
@@ -88,10 +88,7 @@ class SortieFlight:
         context = context_of(situation)
         goal = self._sortie.goal(context)
         if not self._sortie.is_vertical:
-            preferred = self._mission.travel(situation, goal)
-            if len(preferred.velocity) == 3 and context.neighbours.here.trails:  # its autopilot sinks no faster
-                preferred = replace(preferred, velocity=np.maximum(preferred.velocity, (-math.inf, -math.inf, -SINK)))
-            return Override(preferred, hurries=True, yields=False)
+            return Override(self._mission.travel(situation, goal), hurries=True, yields=False)
         x, y, z = (goal - context.reference).tolist()
         speed = min(self._speed, math.sqrt(max(norm(x, y, z), 1.0) * self._mission.braking))
         velocity = saturate(np.array([x, y, max(z, -SINKING * self._speed)]), speed)
