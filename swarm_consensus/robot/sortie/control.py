@@ -342,6 +342,7 @@ class SortieControl:
             x, y = self._pad.place or (here[0], here[1])
             way = self._site.way_to(context.reference, (x, y))
             tilt = None if context.odometry is None else context.odometry.orientation
+            self._endurance.is_exposed = self.faults.expects_battery_change and not self._shield.territories.holds
             self._endurance.update(tick * config.period, charge, here, (x, y, self._pad.cruise), way, tilt)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE

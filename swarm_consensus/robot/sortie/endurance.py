@@ -39,6 +39,7 @@ class Endurance:
         self._first: tuple[float, float] | None = None  # time, s, and charge at take-off
         self._recent: deque[tuple[float, float, Vector]] = deque(maxlen=_RECENT)  # the same, with the position
         self._fastest = 0.0  # m/s, in the plane
+        self.is_exposed = False  # a battery change on the ground would leave it without a quorum and a territory
         self.must_return = False  # latched until `reset`
 
     def reset(self) -> None:
@@ -67,6 +68,7 @@ class Endurance:
         limit, drag, way = self._times.speed, self._air.drag, complex(pad[0] - here[0], pad[1] - here[1])
         speed = drag.speed(way, min(max(self._fastest, _SLOWEST * limit), limit))
         duration = with_allowance(self._times.homeward(here, pad, length, speed))
+        duration = max(duration, self._times.cut_off(here, pad)) if self.is_exposed else duration
         load = max(drag.load(speed * way / (abs(way) or 1.0)) / self._air.load, 1.0)
         needed = self._needed(time, charge, load * duration)
         plausible = max(_PLAUSIBLE, duration / _SHORTEST_FLIGHT_S)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from typing import Final
 
+from swarm_consensus.robot.sortie.landing import LANDING_PATIENCE_S
 from swarm_consensus.robot.vehicle import CLIMB, SINK, SINKING
 from swarm_consensus.safety.terrain import Terrain, ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
@@ -58,6 +59,11 @@ class FlightTimes:
         altitude -= SINK * min(max(altitude - pad[2], 0.0) / CLIMB, length / self.speed)  # on the way
         descent = max(altitude - ground_at(self._terrain, pad[0], pad[1]) - self._column, 0.0)
         return turn + way + descent / min(SINKING * self.speed, SINK) + _HANDOVER_S + self._column / _COLUMN
+
+    def cut_off(self, here: Vector, pad: Vector) -> float:
+        """Return the time to the touchdown of a drone that loses its quorum above its pad, s. It may still climb."""
+        altitude = min(here[2] + self._vehicle.stopping(CLIMB), pad[2])
+        return LANDING_PATIENCE_S + _HANDOVER_S + (altitude - ground_at(self._terrain, pad[0], pad[1])) / _COLUMN
 
     def _way(self, start: Vector, end: Vector, length: float, speed: float, wanted: float) -> tuple[float, float]:
         """Return the time, s, and the last altitude, m, of a way that approaches a `wanted` altitude."""
