@@ -227,15 +227,14 @@ class SortieControl:
         inputs.drained = charge is not None and reserve is not None and charge <= reserve
         self.faults.note_contact(cut_off, charge is not None and not inputs.drained)
         is_cut_off = (cut_off and not self.faults.awaits_grounded) or self._active_orders.uncertain
-        is_low = not cut_off and self._is_below_floor()
+        is_free = not cut_off and self.vehicle.state is LifeState.IN_SWARM and self.halted is None
+        is_low = is_free and self._is_below_floor(self._shield.setpoint[2])
         self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE, is_low)
 
-    def _is_below_floor(self) -> bool:
-        """Return whether a drone that is free to fly is too near the terrain to move horizontally."""
-        rule, (x, y, z) = self._geofence.ground_rule, self._shield.setpoint
-        if rule is None or self.vehicle.state is not LifeState.IN_SWARM or self.halted is not None:
-            return False
-        return z < rule.limits(x, y, x, y)[0]
+    def _is_below_floor(self, altitude: float) -> bool:
+        """Return whether an altitude, m, is too near the terrain for the drone to move horizontally from its place."""
+        rule, (x, y, _) = self._geofence.ground_rule, self._shield.setpoint
+        return rule is not None and altitude < rule.limits(x, y, x, y)[0]
 
     def _watch_climb(self, context: TickContext) -> None:
         """Check whether the climb after a take-off has reached its altitude, or has taken too long."""
@@ -322,9 +321,11 @@ class SortieControl:
             inputs.unfit = Hold(Reason.LOW_BATTERY, f"{text}: change it")
 
     def _clearance(self, context: TickContext) -> Hold | None:
-        neighbours = context.neighbours
+        """In the region of a lost robot a drone can only move away from it, which it may not do below the floor."""
+        neighbours, must_climb = context.neighbours, self._is_below_floor(self._below + self._pad.top)
         for robot in neighbours.placed:
-            unsure = self._shield.base_case.uncertainty(robot) if neighbours.is_stationary(robot) else 0.0
+            unsure = neighbours.places.rho[robot] if must_climb else self._shield.base_case.uncertainty(robot)
+            unsure = unsure if neighbours.is_stationary(robot) else 0.0
             lack = neighbours.margins.contact[robot] + unsure - neighbours.gap(robot).distance
             if lack > NOISE:
                 name, least = self._config.roster[robot].name, neighbours.margins.apart[robot] + unsure
