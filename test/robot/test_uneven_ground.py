@@ -164,6 +164,15 @@ def test_corner_of_a_path_is_below_the_ceiling_although_the_goal_on_a_hill_is_hi
     assert z < slope(x, y) + 40
 
 
+def test_corner_of_a_descending_path_is_on_an_even_descent():
+    mast = {"polygon_m": [[18, -4], [22, -4], [22, 4], [18, 4]], "height_m": 100}
+    with Simulation(hilly_world(lambda *_: 0.0, [[-30, -30], [180, 30]], [0, 0, 35], obstacles=[mast])) as sim:
+        start = sim.step().positions[0]
+        x, _, z = sim._loop.agents[0].parts.planner.ahead(start, np.array((150.0, 0.0, 5.0)))
+    assert x < 25
+    assert z == pytest.approx(35 - 30 * x / 150, abs=0.5)
+
+
 def test_ground_hit_is_a_contact():
     world = hilly_world(slope, [[-40, -20], [40, 20]], [20, 0, 9], mission={"behaviour": "wait"}, duration_s=8)
     world["gusts"] = [{"from_s": 1, "until_s": 8, "push_m_s2": [0, 0, -30]}]

@@ -167,6 +167,13 @@ def _narrows(
     return tuple(found)
 
 
+def _on_the_descent(position: Array, corner: Array, goal: Array) -> Array:
+    """Raise a corner to an even descent along the path, m. A drone sinks slowly, and would otherwise wait there."""
+    (x, y, z), (u, v, w), (east, north, level) = position.tolist(), corner.tolist(), goal.tolist()
+    before, after = math.hypot(u - x, v - y), math.hypot(east - u, north - v)
+    return np.array((u, v, max(w, z + (level - z) * before / (before + after)))) if level < z and after else corner
+
+
 class PathPlanner:
     """Plans one robot's paths to its goal, to docks and to other robots. `clearance` from walls is in m.
 
@@ -423,6 +430,8 @@ class PathPlanner:
         ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
         if self._corners is not None and ahead is not goal and not self.dead:
             ahead = self._corners.aim(position, ahead, goal)
+        if ahead is not goal and self._dims == 3 and self._config.vehicle.trails:
+            ahead = _on_the_descent(position, ahead, goal)
         geofence = self._geofence
         if ahead is not goal and geofence is not None and geofence.ground_rule is not None:
             x, y, z = ahead.tolist()
