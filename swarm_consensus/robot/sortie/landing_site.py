@@ -63,6 +63,11 @@ class LandingSite:
         """
         if returns and neighbours.liveness.has_quorum:
             self._preferred = self._planner.beside_lost(self._aimed)
+        excursion = self._planner.excursion
+        outside = excursion.area.distance(shapely.Point(self._preferred))  # NaN without a territory
+        if 0.0 < outside <= self._step:  # no ring of candidates may meet a narrow territory
+            x, y = shapely.shortest_line(excursion.area, shapely.Point(self._preferred)).coords[0]
+            self._preferred = (x, y)
         kept = (self.spot,) if settled else (self._preferred, self.spot)
         near = math.dist(here[:2], self._preferred) < 6.0 * self._step
         others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
@@ -70,8 +75,7 @@ class LandingSite:
         if returns and self._occupied <= _PASSING_S:
             others = [robot for robot in others if self._is_in_the_way(neighbours, robot, False)]
         spot = next((each for each in kept if self._is_free(neighbours, others, each, -NOISE)), None)
-        excursion = self._planner.excursion  # a holder that returns first can reach its home once it has released
-        if math.isfinite(excursion.time_left) and excursion.area.distance(shapely.Point(self._preferred)) > self._step:
+        if math.isfinite(excursion.time_left) and outside > self._step:  # it can reach its home once it has released
             spot = self._preferred
         spot = spot or self._nearest_free(neighbours, others, here, returns) or self.spot
         if spot != self.spot and self._changes < _CHANGES:
