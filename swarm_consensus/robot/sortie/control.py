@@ -21,7 +21,7 @@ from swarm_consensus.robot.messages import NOT_ARMED, Descent, LifeState
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.sortie.arming import Arming
-from swarm_consensus.robot.sortie.endurance import TAKEOFF_MARGIN, Endurance
+from swarm_consensus.robot.sortie.endurance import Endurance
 from swarm_consensus.robot.sortie.fault_timers import FaultTimers
 from swarm_consensus.robot.sortie.flight_times import FlightTimes
 from swarm_consensus.robot.sortie.landing import LANDING_PATIENCE_S, NEAR, Landing, LandingPhase
@@ -316,8 +316,8 @@ class SortieControl:
         if context.tick % self._config.rate == 0 or inputs.blocked is not self._no_clearance:
             self._no_clearance = self._clearance(context)
         inputs.blocked = unsafe or self._no_clearance
-        if inputs.unfit is None and reserve is not None and charge is not None and charge < reserve + TAKEOFF_MARGIN:
-            text = f"battery at {100 * charge:.0f} %, must be {100 * (reserve + TAKEOFF_MARGIN):.0f} % for a take-off"
+        if inputs.unfit is None and reserve is not None and charge is not None and charge < self._endurance.for_takeoff:
+            text = f"battery at {100 * charge:.0f} %, must be {100 * self._endurance.for_takeoff:.0f} % for a take-off"
             inputs.unfit = Hold(Reason.LOW_BATTERY, f"{text}: change it")
 
     def _clearance(self, context: TickContext) -> Hold | None:

@@ -11,7 +11,7 @@ from swarm_consensus.robot.sortie.drag import DragEstimator
 from swarm_consensus.robot.sortie.flight_times import FlightTimes, with_allowance
 from swarm_consensus.utilities.arrays import Array, Vector
 
-TAKEOFF_MARGIN: Final = 0.1  # state of charge above the reserve that a take-off requires
+TAKEOFF_MARGIN: Final = 0.1  # least state of charge above the reserve that a take-off requires
 _SLOWEST: Final = 0.5  # share of its speed limit that is assumed of a drone that has not flown faster yet
 _RESOLUTION: Final = 0.01  # of the state of charge: autopilots report whole per cent
 _SETTLED_S: Final = 20.0  # shortest time over which the discharge rate is averaged
@@ -29,7 +29,8 @@ _SHORTEST_FLIGHT_S: Final = 240.0
 class Endurance:
     """Corrects the model `times` by the speed, the wind and the discharge since take-off.
 
-    `reserve` is the state of charge that must remain after landing.
+    `reserve` is the state of charge that must remain after landing. `for_takeoff` is the least with which to start: by
+    the last flight's discharge, it lasts for the climb to the start altitude and a landing without a quorum.
     """
 
     def __init__(self, reserve: float, times: FlightTimes) -> None:
@@ -41,6 +42,7 @@ class Endurance:
         self._fastest = 0.0  # m/s, in the plane
         self.is_exposed = False  # a battery change on the ground would leave it without a quorum and a territory
         self.must_return = False  # latched until `reset`
+        self.for_takeoff = reserve + TAKEOFF_MARGIN
 
     def reset(self) -> None:
         """Forget the last flight."""
@@ -73,6 +75,9 @@ class Endurance:
         needed = self._needed(time, charge, load * duration)
         plausible = max(_PLAUSIBLE, duration / _SHORTEST_FLIGHT_S)
         self.must_return = self.must_return or charge - min(needed, plausible) <= self._reserve
+        shortest = self._times.outward(pad, pad, 0.0, limit) + self._times.cut_off(pad, pad)
+        margin = math.ceil(self._needed(time, charge, shortest) / _RESOLUTION) * _RESOLUTION
+        self.for_takeoff = self._reserve + min(max(margin, TAKEOFF_MARGIN), _PLAUSIBLE)
 
     def _needed(self, time: float, charge: float, duration: float) -> float:
         """Return the charge for a further duration, s. The discharge rate may rise as the charge falls."""

@@ -96,6 +96,28 @@ def test_drone_that_never_reaches_its_speed_limit_returns_earlier():
     assert turned_at(charges, 4.0) < turned_at(charges) - 500.0 / 8.0
 
 
+@pytest.mark.parametrize(("battery_s", "least", "most"), [(1800, 0.3, 0.3), (300, 0.37, 0.44), (120, 0.45, 0.45)])
+def test_next_take_off_needs_the_charge_to_climb_and_to_land_without_a_quorum(battery_s, least, most):
+    """That takes 9 s up to 10 m, and 40 s back: 17 % of a battery of 300 s, and up to 1.4 times that if aged."""
+    endurance = Endurance(RESERVE, times())
+    for second in range(60):
+        endurance.update(float(second), 1.0 - second / battery_s, PAD, PAD, 0.0)
+    endurance.reset()
+    assert least - 1e-9 <= endurance.for_takeoff <= most + 1e-9
+
+
+def test_drone_that_may_lose_its_quorum_above_its_pad_returns_earlier():
+    endurances = [Endurance(RESERVE, times()) for _ in range(2)]
+    endurances[0].is_exposed = True
+    for second in range(300):
+        for endurance in endurances:
+            endurance.update(float(second), 1.0 - second / 300.0, PAD, PAD, 0.0)
+        if endurances[0].must_return:
+            break
+    assert 1.0 - (second + 40) / 300.0 >= RESERVE  # it waits for 20 s, and sinks from 10 m at 0.5 m/s
+    assert not endurances[1].must_return
+
+
 def test_way_through_a_valley_takes_the_time_to_sink_and_to_climb():
     valley = Terrain(0.0, -50.0, 100.0, ((0.0, 0.0, -100.0, 0.0, 0.0),) * 2, 0.0, 2.0, 50.0)
     level, deep = (times(each).homeward((400.0, 0.0, 40.0), PAD, 400.0, 8.0) for each in (None, valley))
