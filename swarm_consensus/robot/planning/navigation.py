@@ -154,10 +154,11 @@ class PathsAroundFailed:
 def _narrows(
     neighbours: Neighbours, dead: tuple[tuple[float, ...], ...], leeway: float
 ) -> tuple[tuple[float, ...], ...]:
-    """Return a wall, in the form of `dead`, from each landed drone to a lost robot that leaves no way between them."""
+    """Return a wall, in the form of `dead`, from each resting drone to a lost robot that leaves no way between them."""
     found: list[tuple[float, ...]] = []
     for robot in neighbours.census.running:
-        if neighbours.is_grounded(robot) and neighbours.keeps_column(robot):
+        hovers = not neighbours.pushes(robot) and math.hypot(*neighbours.velocity(robot)[:2]) < GRAIN
+        if (hovers or neighbours.is_grounded(robot)) and neighbours.keeps_column(robot):
             east, north = round(neighbours.places.x[robot], 1), round(neighbours.places.y[robot], 1)
             apart = round(neighbours.margins.apart[robot], 1)
             for x, y, z, kept, u, v in dead:
