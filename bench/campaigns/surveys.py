@@ -10,8 +10,8 @@ bound, on a working drone that lands away from its pad, on a gap that no silent 
 area is in no named gap and lacks the requested overlap. A drone whose pad a displaced one closes, or one that is lost
 by its computer or its radio, must land at the near edge of the closed space.
 
-A run counts as a *jam* if it has not ended after 600 s, or if a drone without a territory lands because an outage and
-then battery changes have kept it from a majority for ``land_after_s``.
+A run counts as a *jam* if it has not ended after 600 s, or if a drone without a territory lands because an outage or a
+crash, and then battery changes, have kept it from a majority for ``land_after_s``.
 
 With ``--wind``, the pads are up to 300 m from the field. A wind of up to 7 m/s slows the drones down, and their aged
 batteries are partly used. A run then also fails if a drone lands below its reserve, and may last for 1,200 s.

@@ -34,6 +34,7 @@ from swarm_consensus.utilities.arrays import Array
 
 COVERED = 0.99
 HOME = 4.0  # m from its pad
+_ASIDE = 3.0 * HOME  # m, that a drone may move to find a free landing spot
 _UNNOTICED_S = 7.0  # for which the others may not know that a drone is lost: lost_after_s, and their confirmation
 _ROUNDED_S = 0.3  # three ticks, by which the others overestimate the travel of a lost drone
 _PATIENCE_S = 15.0  # before the crew repeats an order
@@ -95,27 +96,33 @@ class Witness:
 
 
 class Isolation:
-    """Times how long each drone has truly been without a majority, if a radio outage was the first cause."""
+    """Times how long each drone has truly been without a majority, if a radio outage or a crash was the first cause."""
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
         self._since: dict[int, float] = {}  # s
-        self.overdue: set[int] = set()  # for land_after_s: without a territory, no way home is proved
+        self._overdue: dict[int, Array] = {}  # by robot that was without one for land_after_s: where it was, m
         self.unheard: dict[int, Array] = {}  # by robot whose radio has failed: where it was then, m
 
     def observe(self) -> None:
         engine, scenario = self._engine, self._engine.scenario
         outages = [each for each in scenario.radio.partitions if each.from_s <= engine.time < each.until_s]
         sides = np.array([any(robot.name in each.groups[0] for each in outages) for robot in engine.robots])
+        is_unforeseen = outages or any(0.0 <= engine.time - each.crash_s < _UNNOTICED_S for each in scenario.faults)
         places = engine.truth.position[:, :2]
         self.unheard = {robot: self.unheard.get(robot, places[robot].copy()) for robot in np.flatnonzero(sides)}
         for robot, side in enumerate(sides):
             if 2 * np.count_nonzero(engine.alive & (sides == side)) > len(sides):
                 self._since.pop(robot, None)
-            elif outages:
+            elif is_unforeseen:
                 self._since.setdefault(robot, engine.time)
             elif engine.time > self._since.get(robot, math.inf) + scenario.control.land_after_s:
-                self.overdue.add(robot)
+                self._overdue[robot] = places[robot].copy()
+
+    def has_stranded(self, robot: int) -> bool:
+        """Return whether a drone is still where it was cut off for land_after_s. No way home from there is proved."""
+        here = self._engine.truth.position[robot, :2]
+        return robot in self._overdue and math.dist(self._overdue[robot], here) < _ASIDE
 
 
 def survey_case(seed: int) -> Case:
@@ -187,7 +194,7 @@ class SurveyDay(Script):
         lost = self._unheard.pop(robot, {})
         lost = lost | {other: self._witness.last_seen[other] for other in self._crashes if not engine.alive[other]}
         is_closed = any(_closes_pad(engine, other, seen, robot, pad) for other, seen in lost.items() if other != robot)
-        if robot in self._isolation.overdue and not _holds_territory(self._loop, robot):
+        if self._isolation.has_stranded(robot) and not _holds_territory(self._loop, robot):
             self.findings.append(Finding(JAM, f"{name} was cut off for land_after_s, and has landed"))
         elif not is_closed and not _is_pad_taken(engine, robot, pad):
             self.findings.append(Finding("field_landing", f"{name} at {engine.time:.0f} s"))
