@@ -24,7 +24,7 @@ from swarm_consensus.robot.sortie.arming import Arming
 from swarm_consensus.robot.sortie.endurance import Endurance
 from swarm_consensus.robot.sortie.fault_timers import FaultTimers
 from swarm_consensus.robot.sortie.flight_times import FlightTimes
-from swarm_consensus.robot.sortie.landing import LANDING_PATIENCE_S, NEAR, Landing, LandingPhase
+from swarm_consensus.robot.sortie.landing import LANDING_PATIENCE_S, NEAR, TRAFFIC_PATIENCE_S, Landing, LandingPhase
 from swarm_consensus.robot.sortie.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.sortie.life_cycle import ON_GROUND, LifeCycle, LifeCycleInputs
 from swarm_consensus.robot.sortie.local_orders import LocalOrders
@@ -344,6 +344,7 @@ class SortieControl:
             way = self._site.way_to(context.reference, (x, y))
             tilt = None if context.odometry is None else context.odometry.orientation
             self._endurance.is_exposed = self.faults.expects_battery_change and not self._shield.territories.holds
+            self._endurance.delay = TRAFFIC_PATIENCE_S * self._site.passes_lost(context.neighbours, (x, y))
             self._endurance.update(tick * config.period, charge, here, (x, y, self._pad.cruise), way, tilt)
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
@@ -368,7 +369,7 @@ class SortieControl:
         elif not life.released and life.state not in _NOT_LANDING:
             if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
                 landing = self._landing = self._begin_landing(context)
-            landing.advance(context, inputs, cut_off, self.awaits_territory)
+            landing.advance(context, inputs, cut_off, self.awaits_territory, self._endurance.must_land)
             self.is_forced = landing.is_forced
             inputs.arrived = not landing.returns
             inputs.released = landing.gives_up or landing.phase is LandingPhase.DOWN

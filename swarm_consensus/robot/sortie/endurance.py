@@ -41,7 +41,9 @@ class Endurance:
         self._recent: deque[tuple[float, float, Vector]] = deque(maxlen=_RECENT)  # the same, with the position
         self._fastest = 0.0  # m/s, in the plane
         self.is_exposed = False  # a battery change on the ground would leave it without a quorum and a territory
+        self.delay = 0.0  # s, that is to be expected on the way home besides the usual allowance
         self.must_return = False  # latched until `reset`
+        self.must_land = False  # the charge only just lasts for a landing where it is
         self.for_takeoff = reserve + TAKEOFF_MARGIN
 
     def reset(self) -> None:
@@ -52,6 +54,7 @@ class Endurance:
         self._recent.clear()
         self._fastest = 0.0
         self.must_return = False
+        self.must_land = False
 
     def update(
         self, time: float, charge: float, here: Vector, pad: Vector, length: float, orientation: Array | None = None
@@ -69,12 +72,14 @@ class Endurance:
         self._recent.append((time, charge, here))
         limit, drag, way = self._times.speed, self._air.drag, complex(pad[0] - here[0], pad[1] - here[1])
         speed = drag.speed(way, min(max(self._fastest, _SLOWEST * limit), limit))
-        duration = with_allowance(self._times.homeward(here, pad, length, speed))
+        duration = with_allowance(self._times.homeward(here, pad, length, speed)) + self.delay
         duration = max(duration, self._times.cut_off(here, pad)) if self.is_exposed else duration
         load = max(drag.load(speed * way / (abs(way) or 1.0)) / self._air.load, 1.0)
         needed = self._needed(time, charge, load * duration)
         plausible = max(_PLAUSIBLE, duration / _SHORTEST_FLIGHT_S)
         self.must_return = self.must_return or charge - min(needed, plausible) <= self._reserve
+        descent = self._needed(time, charge, self._times.homeward(here, here, 0.0, limit))
+        self.must_land = charge - descent <= self._reserve + 2.0 * _RESOLUTION
         shortest = self._times.outward(pad, pad, 0.0, limit) + self._times.cut_off(pad, pad)
         margin = math.ceil(self._needed(time, charge, shortest) / _RESOLUTION) * _RESOLUTION
         self.for_takeoff = self._reserve + min(max(margin, TAKEOFF_MARGIN), _PLAUSIBLE)

@@ -29,6 +29,7 @@ from swarm_consensus.utilities.arrays import Array
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long at the battery reserve
 TRAFFIC_PATIENCE_S: Final = 60  # the same if drones in flight are near, and it knows that it has the charge
+_BLOCKED_S: Final = 2  # the same near the pad, if waiting would take it below the reserve
 SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut off, as far as the shield allows
 LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
@@ -83,8 +84,15 @@ class Landing:
         self.gives_up = False  # the autopilot must land without a reserved column
         site.aim(place[0], place[1])
 
-    def advance(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool, awaits: bool = False) -> None:
-        """Advance by one tick.
+    def advance(
+        self,
+        context: TickContext,
+        inputs: LifeCycleInputs,
+        cut_off: bool,
+        awaits: bool = False,
+        must_land: bool = False,
+    ) -> None:
+        """Advance by one tick. A drone that `must_land` to keep its reserve does not wait near its spot.
 
         The timeouts of a return do not run while it `awaits` a territory, or has the charge to wait for its radio or
         its vehicle. `FaultTimers` bounds those two waits.
@@ -94,7 +102,7 @@ class Landing:
         if context.tick % self._config.rate == 0 and not (
             waits or (inputs.halted and inputs.forced is not Descent.HERE)
         ):
-            self._review(context, inputs, cut_off)
+            self._review(context, inputs, cut_off, must_land)
         off = math.hypot(here.x - self._site.spot[0], here.y - self._site.spot[1])
         if not in_control or off > (NEAR if self.phase is LandingPhase.APPROACH else 2.0 * NEAR):
             self.phase = LandingPhase.APPROACH
@@ -105,7 +113,7 @@ class Landing:
         if self.returns and here.z - self._lowest >= self._slope * off:
             self._altitude = self._lowest
 
-    def _review(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool) -> None:
+    def _review(self, context: TickContext, inputs: LifeCycleInputs, cut_off: bool, must_land: bool) -> None:
         """Update the landing spot, and apply the timeouts for a lack of progress."""
         site, here = self._site, context.neighbours.here
         site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH, self.returns)
@@ -113,6 +121,7 @@ class Landing:
             is_passing = context.charge is not None and site.has_traffic(context.neighbours)
             patience = TRAFFIC_PATIENCE_S if is_passing else RETURN_PATIENCE_S
             patience = RETURN_PATIENCE_S // 2 if inputs.drained else patience
+            patience = _BLOCKED_S if must_land and site.is_near(context.reference) else patience
             if self._config.vehicle.dims == 3 and site.stalled >= patience:
                 self.returns = False
                 site.aim(here.x, here.y)

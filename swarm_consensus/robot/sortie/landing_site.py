@@ -69,7 +69,7 @@ class LandingSite:
             x, y = shapely.shortest_line(excursion.area, shapely.Point(self._preferred)).coords[0]
             self._preferred = (x, y)
         kept = (self.spot,) if settled else (self._preferred, self.spot)
-        near = math.dist(here[:2], self._preferred) < 6.0 * self._step
+        near = self.is_near(here)
         others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
         self._occupied = 0 if self._is_free(neighbours, others, self._preferred, -NOISE) else self._occupied + 1
         if returns and self._occupied <= _PASSING_S:
@@ -86,6 +86,20 @@ class LandingSite:
         peak = self._peak(here, spot)  # the drone has to climb there, and then to descend from there
         place = spatial(here) if returns else (0.0, 0.0, 0.0)  # the way home may lead around a lost robot
         self._watch.approach(self.way_to(here, spot) + (peak - float(here[2])) + peak, place)
+
+    def is_near(self, here: Array) -> bool:
+        """Return whether a setpoint, (3,) m, is within three separations of the preferred spot."""
+        return math.dist(here[:2], self._preferred) < 6.0 * self._step
+
+    def passes_lost(self, neighbours: Neighbours, pad: tuple[float, float]) -> bool:
+        """Return whether the straight way to a pad, m, leads near a robot that was lost while it moved."""
+        places, here = neighbours.places, neighbours.here
+        return any(
+            shapely.LineString([(here.x, here.y), pad]).distance(shapely.Point(places.x[robot], places.y[robot]))
+            < 2.0 * neighbours.closed_radius(robot)
+            for robot in neighbours.lost
+            if robot in neighbours.placed and not neighbours.is_grounded(robot)
+        )
 
     def _peak(self, here: Array, place: tuple[float, float]) -> float:
         """Return the altitude that suffices to get from `here`, (3,) m, over the terrain to a point, m."""

@@ -118,6 +118,14 @@ def test_drone_that_may_lose_its_quorum_above_its_pad_returns_earlier():
     assert not endurances[1].must_return
 
 
+def test_drone_must_land_while_its_charge_still_lasts_for_the_descent():
+    endurance, second = Endurance(RESERVE, times()), 0
+    while not endurance.must_land:
+        second += 1
+        endurance.update(float(second), round(1.0 - second / 600.0, 2), PAD, PAD, 0.0)
+    assert RESERVE <= 1.0 - (second + times().homeward(PAD, PAD, 0.0, 8.0)) / 600.0 <= RESERVE + 0.04
+
+
 def test_way_through_a_valley_takes_the_time_to_sink_and_to_climb():
     valley = Terrain(0.0, -50.0, 100.0, ((0.0, 0.0, -100.0, 0.0, 0.0),) * 2, 0.0, 2.0, 50.0)
     level, deep = (times(each).homeward((400.0, 0.0, 40.0), PAD, 400.0, 8.0) for each in (None, valley))
