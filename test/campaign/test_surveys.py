@@ -32,6 +32,16 @@ def test_drones_land_with_their_reserve_in_wind_and_with_aged_batteries(seed: in
 
 @pytest.mark.slow
 @pytest.mark.release
+def test_a_landing_drone_that_gives_way_to_a_lost_neighbour_lands_beside_its_region() -> None:
+    case = windy_case(9410)
+    sim = Simulation(case.world, seed=case.seed, physics="kinematic")
+    until(sim, lambda state: state.time > 30 and "giving way" in state.status[1].errand)
+    until(sim, lambda state: state.positions[1, 2] < 0.5)
+    assert sim.state.status[1].charge >= 0.2
+
+
+@pytest.mark.slow
+@pytest.mark.release
 def test_a_drone_that_a_lost_neighbour_keeps_below_the_floor_lands_again() -> None:
     """The neighbour fails while both climb from a slope. Waiting for the battery would leave too little to land."""
     case = windy_case(5008)

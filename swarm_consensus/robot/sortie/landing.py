@@ -109,6 +109,7 @@ class Landing:
         elif not inputs.halted:
             self.phase = self._next(context, inputs.vehicle is not None)
             self.returns = False
+            self._altitude = min(self._altitude, max(here.z, here.w))  # it does not climb again for another spot
         self.is_forced = self.is_forced and cut_off and self.phase is LandingPhase.APPROACH
         if self.returns and here.z - self._lowest >= self._slope * off:
             self._altitude = self._lowest

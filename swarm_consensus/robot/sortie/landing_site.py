@@ -35,7 +35,7 @@ class LandingSite:
         self._step = me.radius + me.reach + me.localisation[0]  # m
         self._walls = PerSite(config, lambda: shapely.STRtree([shapely.Polygon(e.polygon) for e in config.obstacles]))
         self._aimed = (0.0, 0.0)  # m
-        self._preferred = (0.0, 0.0)  # that point, or on a return the nearest one outside the regions of lost robots
+        self._preferred = (0.0, 0.0)  # that point or, from afar, the nearest one outside the regions of lost robots
         self.spot = (0.0, 0.0)
         self._watch = ProgressWatch(_PROGRESS, 2.0 * self._step)
         self._changes = 0
@@ -61,7 +61,8 @@ class LandingSite:
         `here` is the setpoint, (3,) m. `settled` is true once the descent has begun. The robot then keeps its spot even
         if the preferred one becomes free. A robot that `returns` to its pad lets drones in flight pass first.
         """
-        if returns and neighbours.liveness.has_quorum:
+        is_away = returns or math.dist(here[:2], self._aimed) > self._step  # as after giving way to a lost drone
+        if is_away and neighbours.liveness.has_quorum:
             self._preferred = self._planner.beside_lost(self._aimed)
         excursion = self._planner.excursion
         outside = excursion.area.distance(shapely.Point(self._preferred))  # NaN without a territory
@@ -77,7 +78,7 @@ class LandingSite:
         spot = next((each for each in kept if self._is_free(neighbours, others, each, -NOISE)), None)
         if math.isfinite(excursion.time_left) and outside > self._step:  # it can reach its home once it has released
             spot = self._preferred
-        spot = spot or self._nearest_free(neighbours, others, here, returns) or self.spot
+        spot = spot or self._nearest_free(neighbours, others, here, is_away) or self.spot
         if spot != self.spot and self._changes < _CHANGES:
             self._watch.restart()
             self._changes = self._changes + 1
@@ -185,7 +186,7 @@ class LandingSite:
         return self.is_open(place, ordered=True)
 
     def _nearest_free(
-        self, neighbours: Neighbours, others: list[int], here: Array, returns: bool
+        self, neighbours: Neighbours, others: list[int], here: Array, is_away: bool
     ) -> tuple[float, float] | None:
         """Return the free spot nearest to the preferred one; ties go to the spot nearest to the robot."""
         spare = 0.3 + max([min(neighbours.places.rho[robot], self._step + 1.0) for robot in others], default=0.0)
@@ -195,7 +196,7 @@ class LandingSite:
             turns = [2.0 * math.pi * index / count for index in range(count)]
             spots = [(x + radius * math.cos(turn), y + radius * math.sin(turn)) for turn in turns]
             for spot in sorted(spots, key=lambda each: math.dist(each, here[:2])):
-                is_closed = returns and self._planner.beside_lost(spot) != spot
+                is_closed = is_away and self._planner.beside_lost(spot) != spot
                 if not is_closed and self._is_free(neighbours, others, spot, spare):
                     return spot
         return None
