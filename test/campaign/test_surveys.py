@@ -24,7 +24,7 @@ def test_surveys_come_home_with_their_pictures(seed: int) -> None:
 @pytest.mark.slow
 @pytest.mark.release
 @pytest.mark.parametrize(
-    "seed", [*range(5), 5000, 5001, 5005, 6005, 7100, 7205, 7226, 8048, 8212, 8273, 8742, 8907, 9151]
+    "seed", [*range(5), 5000, 5001, 5005, 6005, 7100, 7205, 7226, 8048, 8212, 8273, 8742, 8907, 9151, 9704]
 )
 def test_drones_land_with_their_reserve_in_wind_and_with_aged_batteries(seed: int) -> None:
     assert not failures(run(windy_case(seed)))

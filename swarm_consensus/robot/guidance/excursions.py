@@ -342,10 +342,17 @@ class ExcursionControl:
         sortie = self._sortie
         self._excursion.plan = None
         is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and home is None)
+        if not (is_down or sortie.has_goal) and self._risks_its_way_home() and sortie.return_unless_it_can_wait():
+            return
         if is_over and self._territories.release():
             return
         if is_down or home is not None:
             self._narrow(now, own, None if is_down else home)
+
+    def _risks_its_way_home(self) -> bool:
+        """Return whether its territory leads to its pad, and the voters for the next one may be switched off."""
+        excursion, pad = self._excursion, self._sortie.pad
+        return excursion.needs_grounded and pad is not None and excursion.area.distance(shapely.Point(pad)) < _THERE
 
     def _narrow(self, now: TickContext, own: Territory, goal: tuple[float, float] | None) -> None:
         """Keep only the way to a goal, m, or else the place where the robot stands."""

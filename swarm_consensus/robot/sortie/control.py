@@ -156,6 +156,11 @@ class SortieControl:
     def lands_if_cut_off(self) -> bool:
         return self.vehicle.state is LifeState.IN_SWARM and not self.has_landed
 
+    def return_unless_it_can_wait(self) -> bool:
+        """Begin the return if the charge would not last through another drone's battery change; return whether so."""
+        self._endurance.must_return = self._endurance.must_return or not self._endurance.can_wait
+        return self._endurance.must_return
+
     def way_to(self, here: Array, place: tuple[float, float]) -> float:
         """Return the length of the path around the obstacles to a point, m."""
         return self._site.way_to(here, place)

@@ -12,6 +12,7 @@ from swarm_consensus.robot.sortie.flight_times import FlightTimes, with_allowanc
 from swarm_consensus.utilities.arrays import Array, Vector
 
 TAKEOFF_MARGIN: Final = 0.1  # least state of charge above the reserve that a take-off requires
+_BATTERY_CHANGE_S: Final = 90.0  # for which another drone is expected to be switched off
 _SLOWEST: Final = 0.5  # share of its speed limit that is assumed of a drone that has not flown faster yet
 _RESOLUTION: Final = 0.01  # of the state of charge: autopilots report whole per cent
 _SETTLED_S: Final = 20.0  # shortest time over which the discharge rate is averaged
@@ -43,6 +44,7 @@ class Endurance:
         self.is_exposed = False  # a battery change on the ground would leave it without a quorum and a territory
         self.delay = 0.0  # s, that is to be expected on the way home besides the usual allowance
         self.must_return = False  # latched until `reset`
+        self.can_wait = True  # for another drone's battery change, and still return
         self.must_land = False  # the charge only just lasts for a landing where it is
         self.for_takeoff = reserve + TAKEOFF_MARGIN
 
@@ -54,6 +56,7 @@ class Endurance:
         self._recent.clear()
         self._fastest = 0.0
         self.must_return = False
+        self.can_wait = True
         self.must_land = False
 
     def update(
@@ -63,6 +66,7 @@ class Endurance:
 
         The other arguments are those of `FlightTimes.homeward`.
         """
+        velocity = 0j
         if self._recent:
             then, _, (x, y, _) = self._recent[-1]
             velocity = complex(here[0] - x, here[1] - y) / max(time - then, 1.0)
@@ -72,17 +76,22 @@ class Endurance:
         self._recent.append((time, charge, here))
         limit, drag, way = self._times.speed, self._air.drag, complex(pad[0] - here[0], pad[1] - here[1])
         speed = drag.speed(way, min(max(self._fastest, _SLOWEST * limit), limit))
-        duration = with_allowance(self._times.homeward(here, pad, length, speed)) + self.delay
+        present = min(abs(velocity), limit)
+        duration = with_allowance(self._times.homeward(here, pad, length, speed, present)) + self.delay
         duration = max(duration, self._times.cut_off(here, pad)) if self.is_exposed else duration
         load = max(drag.load(speed * way / (abs(way) or 1.0)) / self._air.load, 1.0)
-        needed = self._needed(time, charge, load * duration)
-        plausible = max(_PLAUSIBLE, duration / _SHORTEST_FLIGHT_S)
-        self.must_return = self.must_return or charge - min(needed, plausible) <= self._reserve
+        self.must_return = self.must_return or not self._lasts(time, charge, duration, load)
+        self.can_wait = self._lasts(time, charge, duration + _BATTERY_CHANGE_S, load)
         descent = self._needed(time, charge, self._times.homeward(here, here, 0.0, limit))
         self.must_land = charge - descent <= self._reserve + 2.0 * _RESOLUTION
         shortest = self._times.outward(pad, pad, 0.0, limit) + self._times.cut_off(pad, pad)
         margin = math.ceil(self._needed(time, charge, shortest) / _RESOLUTION) * _RESOLUTION
         self.for_takeoff = self._reserve + min(max(margin, TAKEOFF_MARGIN), _PLAUSIBLE)
+
+    def _lasts(self, time: float, charge: float, duration: float, load: float) -> bool:
+        """Return whether the reserve remains after a further duration, s, at a multiple of the recent load."""
+        plausible = max(_PLAUSIBLE, duration / _SHORTEST_FLIGHT_S)
+        return charge - min(self._needed(time, charge, load * duration), plausible) > self._reserve
 
     def _needed(self, time: float, charge: float, duration: float) -> float:
         """Return the charge for a further duration, s. The discharge rate may rise as the charge falls."""

@@ -48,13 +48,12 @@ class FlightTimes:
         rest = self.over_slope(0.0, place[2] - altitude, self.speed)
         return _HANDOVER_S + self.over_slope(0.0, climb, self.speed) + way + rest
 
-    def homeward(self, here: Vector, pad: Vector, length: float, speed: float) -> float:
+    def homeward(self, here: Vector, pad: Vector, length: float, speed: float, present: float = 0.0) -> float:
         """Return the time from a place to the touchdown, s. The arguments are as for `outward`.
 
-        The drone may be flying away from its pad, so it first brakes, and then flies that distance back.
+        The drone may be flying away from its pad at its `present` speed, m/s. It brakes, and flies that distance back.
         """
-        braking = self._vehicle.stopping(self.speed) if length > 0.0 else 0.0
-        turn = 2.0 * braking / self.speed + braking / speed
+        turn = self._vehicle.stopping(present) * (2.0 / present + 1.0 / speed) if present > 0.0 else 0.0
         way, altitude = self._way(here, pad, length, speed, max(here[2], pad[2]))
         altitude -= SINK * min(max(altitude - pad[2], 0.0) / CLIMB, length / self.speed)  # on the way
         descent = max(altitude - ground_at(self._terrain, pad[0], pad[1]) - self._column, 0.0)

@@ -152,7 +152,7 @@ class _Sorties:
             return distance / times.speed, 0.0
         way = complex(there[0] - pad[0], there[1] - pad[1])
         out, back = self._drag.speed(way, times.speed), self._drag.speed(-way, times.speed)
-        return times.outward(pad, there, distance, out), times.homeward(there, pad, distance, back)
+        return times.outward(pad, there, distance, out), times.homeward(there, pad, distance, back, self._speed)
 
     def _above(self, place: Array) -> Vector:
         x, y = place.tolist()

@@ -126,6 +126,12 @@ def test_drone_must_land_while_its_charge_still_lasts_for_the_descent():
     assert RESERVE <= 1.0 - (second + times().homeward(PAD, PAD, 0.0, 8.0)) / 600.0 <= RESERVE + 0.04
 
 
+def test_return_counts_the_time_to_turn_round():
+    braking = model_of(parse_values(world(0.0, 20, 100, 600)), "copter").stopping(8.0)
+    at_rest, under_way = (times().homeward((400.0, 0.0, 40.0), PAD, 400.0, 4.0, speed) for speed in (0.0, 8.0))
+    assert under_way - at_rest == pytest.approx(braking / 4.0 + braking / 4.0)  # at half its speed, and back at 4 m/s
+
+
 def test_way_through_a_valley_takes_the_time_to_sink_and_to_climb():
     valley = Terrain(0.0, -50.0, 100.0, ((0.0, 0.0, -100.0, 0.0, 0.0),) * 2, 0.0, 2.0, 50.0)
     level, deep = (times(each).homeward((400.0, 0.0, 40.0), PAD, 400.0, 8.0) for each in (None, valley))
