@@ -27,6 +27,7 @@ PACKAGE = HERE / "swarm_consensus"
 # The modules in which an ordinary tick spends most time count among them.
 INNER_LOOPS = (
     "utilities/arrays.py",
+    "motion/behaviours/common/flock.py",
     "motion/planning/edge_grid.py",
     "motion/planning/lattice_search.py",
     "motion/planning/routes.py",
@@ -68,6 +69,7 @@ INNER_LOOPS = (
     "safety/lease.py",
     "safety/obstacles.py",
     "safety/peer_table.py",
+    "safety/sensing/mapped_walls.py",
     "safety/sensing/memory.py",
     "safety/sensing/outline.py",
     "safety/sensing/sectors.py",
@@ -77,6 +79,7 @@ INNER_LOOPS = (
     "safety/topology_control.py",
     "safety/travel.py",
     "simulation/physics/point_bodies.py",
+    "simulation/rays.py",
     "systems/right_of_way/reservations.py",
     "systems/right_of_way/roadmap.py",
     "systems/right_of_way/search.py",

@@ -88,7 +88,7 @@ class KnownPlaces:
 
     def used(self, column: vec[float]) -> Array:
         """Return the rows of a column that are in use, (n,)."""
-        return np.array([column[robot] for robot in range(self.count)])
+        return np.array(column[: self.count])
 
     def forget(self, robot: i64) -> None:
         """Remove a robot's state."""

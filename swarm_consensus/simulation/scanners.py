@@ -21,16 +21,14 @@ from numpy.typing import NDArray
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.body.shape import corners_at
 from swarm_consensus.safety.sensing.scan import MOST_BEAMS, Scan, masked_beams
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.models import blank_scan, scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.world import is_present, is_temporary, roof_of
-from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.simulation.physics.world import Truth
-from swarm_consensus.simulation.rays import Fan, Indices, Outlines, Points
+from swarm_consensus.simulation.rays import Fan, Indices
+from swarm_consensus.simulation.scene import Scene
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader
@@ -38,62 +36,6 @@ from swarm_consensus.vehicles.scanners.reader import ScanReader
 _ROUNDED = 1e-9  # ticks
 _PIECE = 0.02  # m of a scanner's motion during a sweep, within which its beams start at one point
 _MOST_PIECES = 16
-
-
-class Scene:
-    """Everything that reflects a beam."""
-
-    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        solid = [each for each in scenario.obstacles if not each.keep_out]
-        self._outlines = Outlines([each.polygon_m for each in solid]) if solid else None
-        self._tops = np.array([roof_of(each) for each in solid])
-        self._temporary = [(index, each) for index, each in enumerate(solid) if is_temporary(each)]
-        self._crowd = Crowd(scenario.pedestrians) if scenario.pedestrians else None
-        self._radii = np.array([robot.model.radius for robot in robots])
-        self._footprints = {row: robot.model.footprint for row, robot in enumerate(robots) if robot.model.footprint}
-        self._sides: dict[int, tuple[Points, Points]] = {}  # of these robots: the starts and the ends
-        self._centres, self._altitudes = np.zeros(0, dtype=complex), np.zeros(0)
-        self._parts: list[Any] = []  # polygons of devices
-        self._part_outlines: Outlines | None = None
-
-    def show(self, polygons: list[Any]) -> None:
-        if polygons != self._parts:
-            self._parts = polygons
-            self._part_outlines = Outlines(polygons) if polygons else None
-
-    def update(self, time: float, truth: Truth) -> None:
-        """Move to a time, s, and to the robots' poses at that time."""
-        position = truth.position
-        for row, footprint in self._footprints.items():
-            corners = corners_at(footprint, complex(*position[row, :2]), heading_of(truth.orientation[row]))
-            self._sides[row] = corners, np.concatenate((corners[1:], corners[:1]))
-        for index, each in self._temporary:
-            self._tops[index] = roof_of(each) if is_present(each, time) else -math.inf
-        self._centres, self._altitudes = position[:, 0] + 1j * position[:, 1], position[:, 2]
-        if self._crowd is not None:
-            self._centres = np.concatenate((self._centres, self._crowd.places(time)))
-
-    def add_to(self, fan: Fan, robot: int, beam_range: float) -> None:
-        """Add what a robot's scanner can see within `beam_range` m to its fan."""
-        altitude, reach = self._altitudes[robot], beam_range + fan.spread
-        edges = []
-        if self._outlines is not None:
-            edges.append(self._outlines.edges(fan, beam_range, self._tops >= altitude))
-        if self._part_outlines is not None:
-            edges.append(self._part_outlines.edges(fan, beam_range))
-        radii = np.sqrt(np.maximum(self._radii**2 - (self._altitudes - altitude) ** 2, 0.0))
-        radii[robot] = 0.0
-        if self._crowd is not None:
-            radii = np.concatenate((radii, self._crowd.radius * (self._crowd.height >= altitude)))
-        near = (radii > 0.0) & (np.abs(self._centres - fan.origin) <= reach + radii)
-        for row, sides in self._sides.items():
-            if near[row]:
-                near[row] = False
-                edges.append(sides)
-        if edges:
-            fan.add_edges(*map(np.concatenate, zip(*edges, strict=True)))
-        if near.any():
-            fan.add_discs(self._centres[near], radii[near])
 
 
 class _Scanner:

@@ -46,8 +46,9 @@ class Observer:
     def __init__(self, config, place, discs, tick=20, error=0j, invalid=()):
         fan, believed = Fan(place, -math.pi, math.tau / 360, 360), place + error
         fan.add_discs(*map(np.array, zip(*discs, strict=True)))
-        fan.ranges[list(invalid)] = math.nan
-        scan = Scan(0, tick / 20, fan.ranges, (believed.real, believed.imag, 0.1), 0.0, -math.pi, math.tau / 360)
+        ranges = fan.ranges
+        ranges[list(invalid)] = math.nan
+        scan = Scan(0, tick / 20, ranges, (believed.real, believed.imag, 0.1), 0.0, -math.pi, math.tau / 360)
         self.perception, self.own = Perception(config, 1.0), RobotPlace(believed.real, believed.imag, 0.1)
         self.perception.update(self.perception.receive(tick, [scan]), self.own, CLEARANCE, 0.0)
         self.shared = self.perception.people.shared

@@ -25,4 +25,4 @@ class Tasks:
         preferred = go_to(situation, situation.goal)
         if not self._has_stop:
             return replace(preferred, pushing=False)
-        return replace(preferred, left=math.dist(situation.position, situation.goal))
+        return replace(preferred, left=math.dist(situation.position.tolist(), situation.goal.tolist()))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 import numpy as np
-from librt.vecs import vec
+from librt.vecs import append, vec
 from msgspec import Raw
 from mypy_extensions import i64
 from numpy.typing import NDArray
@@ -217,18 +217,25 @@ class Neighbours(PeerTable):
 
     def offsets(self, dims: int) -> Array:
         """Return this robot's setpoint minus theirs, m."""
-        here = self.here
-        return np.ascontiguousarray(
-            (np.array((here.x, here.y, here.z)) - self.places.points(self.census.running))[:, :dims]
-        )
+        here, places, numbers = self.here, self.places, vec[float]()
+        for robot in self.census.running:
+            offset = here.x - places.x[robot], here.y - places.y[robot], here.z - places.z[robot]
+            numbers = _extended(numbers, offset, dims)
+        return np.array(numbers).reshape(-1, dims)
 
     def velocities(self, dims: int) -> Array:
         """Return the velocities of their setpoints in their own last frames, m/s."""
-        return np.array([self._frames[robot].velocity for robot in self.census.running]).reshape(-1, 3)[:, :dims].copy()
+        numbers = vec[float]()
+        for robot in self.census.running:
+            numbers = _extended(numbers, self._frames[robot].velocity, dims)
+        return np.array(numbers).reshape(-1, dims)
 
     def distances(self) -> Array:
         """Return the distances to them, m."""
-        return np.array([self.places.distance[robot] for robot in self.census.running])
+        numbers = vec[float]()
+        for robot in self.census.running:
+            numbers = append(numbers, self.places.distance[robot])
+        return np.array(numbers)
 
     def separations(self) -> Array:
         """Return the minimum separations, m."""
@@ -322,3 +329,9 @@ def escape_velocity(offsets: Array, least: float) -> Array | None:
     """
     push = repulsion(offsets, length(offsets), np.full(len(offsets), least), _EXTRA_CLEARANCE, 1.0)
     return push if length(push) > _MIN_REPULSION else None
+
+
+def _extended(numbers: vec[float], row: Vector, dims: int) -> vec[float]:
+    """Append the first `dims` numbers of a row. Numpy converts a `vec` thirty times as fast as a list of tuples."""
+    numbers = append(append(numbers, row[0]), row[1])
+    return append(numbers, row[2]) if dims == 3 else numbers

@@ -36,18 +36,23 @@ class Mapper:
         self.site.needs_free_space = config.senses_walls
         self._selections = [ScanSelection(self.site, model) for model in config.vehicle.scanners]
         self._back: list[SensedPaths] = []
+        self._layout: object = None  # what the static layers were made from
 
     def reconfigure(self, known: ShortestPaths, altitude: float, fence: Array, closed: Sequence[Prism]) -> SensedPaths:
         """Return the paths at an altitude, m, inside a fence; `known` are those among the known walls.
 
         `closed` areas bound the paths, but are not on the map.
         """
-        self._walls = [wall.polygon for wall in blocking_walls(self._config.obstacles, altitude, self._clearance)]
-        self.site.set_static(self._walls, fence)
-        closed = (*closed, *padding(self._config, self.site.clearance))
-        self._walls = [*self._walls, *[area.polygon for area in closed]]
-        static = StaticLayer(self._walls, fence) if closed else self.site.static
-        self.paths = SensedPaths(self.site, static, known, self._budget)
+        config = self._config
+        layout = config.site_revision, altitude, fence.tobytes(), [area.polygon.tobytes() for area in closed]
+        if layout != self._layout:  # most calls only follow a new goal
+            self._layout = layout
+            self._walls = [wall.polygon for wall in blocking_walls(config.obstacles, altitude, self._clearance)]
+            self.site.set_static(self._walls, fence)
+            closed = (*closed, *padding(config, self.site.clearance))
+            self._walls = [*self._walls, *[area.polygon for area in closed]]
+            self._static = StaticLayer(self._walls, fence) if closed else self.site.static
+        self.paths = SensedPaths(self.site, self._static, known, self._budget)
         return self.paths
 
     def way_back(self, known: ShortestPaths) -> SensedPaths:

@@ -135,7 +135,7 @@ def simplified(xs: list[float] | Array, ys: list[float] | Array) -> shapely.Geom
     ring = shapely.linestrings(np.concatenate((points, points[:1])))
     corners = shapely.get_coordinates(shapely.simplify(ring, TOLERANCE, preserve_topology=False))
     polygon = shapely.polygons(corners) if len(corners) > 3 else shapely.Polygon()
-    return polygon if polygon.is_valid else shapely.make_valid(polygon).buffer(0.0)
+    return polygon if polygon.is_valid else shapely.make_valid(polygon, method="structure", keep_collapsed=False)
 
 
 def may_be_cleared(

@@ -23,9 +23,8 @@ HEXAGON = 7.0 * np.concatenate((np.zeros((1, 2)), np.stack((np.cos(ANGLES), np.s
 
 
 def pushes(places: np.ndarray, spacing: float) -> np.ndarray:
-    """Gradient term of each robot of a swarm, all at once over a batch axis."""
-    offset = places[:, None] - places[None]
-    return flock_acceleration(offset, np.zeros_like(offset), spacing)
+    """Gradient term of each robot of a swarm."""
+    return np.array([flock_acceleration(place - places, np.zeros_like(places), spacing) for place in places])
 
 
 def test_a_hexagon_with_centre_is_an_equilibrium_and_one_of_another_size_is_not() -> None:
@@ -44,7 +43,7 @@ def test_the_sigma_norm_of_a_known_vector() -> None:
 
 def test_bump_function_values() -> None:
     # h = 0.2: the cosine is 0 at the middle of [0.2, 1]
-    np.testing.assert_allclose(bump(np.array([0.0, 0.2, 0.6, 1.0, 3.0])), [1.0, 1.0, 0.5, 0.0, 0.0], atol=1e-15)
+    np.testing.assert_allclose([*map(bump, [0.0, 0.2, 0.6, 1.0, 3.0])], [1.0, 1.0, 0.5, 0.0, 0.0], atol=1e-15)
 
 
 def test_no_pull_at_the_spacing_nor_beyond_the_range() -> None:
@@ -62,8 +61,8 @@ def test_no_force_without_neighbours_or_between_coincident_robots() -> None:
 def test_forces_between_robots_cancel(seed: int, count: int, dims: int) -> None:
     rng = np.random.default_rng(seed)
     places, velocities = rng.normal(size=(2, count, dims))
-    total = flock_acceleration(places[:, None] - places[None], velocities[:, None] - velocities[None], 1.0)
-    np.testing.assert_allclose(total.sum(axis=0), 0.0, atol=1e-9)
+    each = [flock_acceleration(places[k] - places, velocities[k] - velocities, 1.0) for k in range(count)]
+    np.testing.assert_allclose(np.sum(each, axis=0), 0.0, atol=1e-9)
 
 
 def test_velocities_are_evened_out() -> None:
@@ -73,7 +72,7 @@ def test_velocities_are_evened_out() -> None:
 
 
 def test_feedback_vanishes_at_cruise_speed_far_from_the_goal() -> None:
-    push = navigation_acceleration(np.array([1e6, 0.0]), np.array([0.8, 0.0]), speed=0.8, gain=1.0)
+    push = navigation_acceleration(1e6 + 0j, 0.8 + 0j, speed=0.8, gain=1.0)
     np.testing.assert_allclose(push, 0.0, atol=1e-9)
 
 

@@ -72,7 +72,7 @@ class DeliveryJudge(KindJudge):
         stop, placed = truth.task.stops[truth.served], self._robots[robot]
         model, place = placed.model, stop.place(float(placed.position[2]))
         dims = 2 if stop.z is None else model.dims
-        if math.dist(position[:dims], place[:dims]) > WITHIN + model.offset + model.uncertainty:
+        if math.dist(position.tolist()[:dims], place.tolist()[:dims]) > WITHIN + model.offset + model.uncertainty:
             return False
         if truth.task.carries(truth.served) and robot not in truth.loaders.values():
             return False
