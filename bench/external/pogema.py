@@ -26,7 +26,7 @@ from experiments.task_runs import unrecorded
 from grid_sites import CELL, GridSite
 from joblib import Parallel, delayed
 
-from swarm_consensus.run.memory import infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 
 STEPS = 256

@@ -110,3 +110,10 @@ def seeds(text: str) -> range:
     if not 0 <= start <= end:
         raise argparse.ArgumentTypeError(f"'{text}' must count upwards from at least 0")
     return range(start, end + 1)
+
+
+def add_vehicle(parser: argparse.ArgumentParser) -> None:
+    """Add the option ``--vehicle``."""
+    parser.add_argument(
+        "--vehicle", metavar="NAME", help="use this vehicle for all robots of its kind; the world is scaled to fit"
+    )

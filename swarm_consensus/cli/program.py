@@ -8,7 +8,6 @@ import importlib.util
 import json
 import os
 import sys
-import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, get_args
@@ -24,6 +23,7 @@ from swarm_consensus.cli.parser import (
     INTERRUPTED,
     SUCCESS,
     Parser,
+    add_vehicle,
     metres,
     part,
     seconds,
@@ -33,7 +33,6 @@ from swarm_consensus.cli.play import add_play
 from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.cli.report import add_report
-from swarm_consensus.cli.simulating import add_vehicle, suggest_full_build
 from swarm_consensus.cli.sweep import add_sweep
 from swarm_consensus.cli.system_commands import ORIGINAL_COMMANDS, SystemCommands
 from swarm_consensus.cli.tasks import add_task
@@ -275,11 +274,8 @@ def _run(args: argparse.Namespace) -> int:
         vehicle=args.vehicle,
         overwrite=False,
     )
-    began = time.monotonic()
     result = run(options, console)
     show(result, console)
-    if args.pace == "fast":
-        suggest_full_build(began, console)
     return SUCCESS if result.verdict.held else FAILED
 
 

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import argparse
 import os
-import time
 from contextlib import closing
+from functools import partial
 from typing import get_args
 
-from swarm_consensus.cli.parser import FAILED, SUCCESS, seeds, whole
-from swarm_consensus.cli.simulating import add_vehicle, suggest_full_build
+from swarm_consensus.cli.parser import FAILED, SUCCESS, add_vehicle, seeds, whole
 from swarm_consensus.run.options import Options, Physics
 
 
@@ -34,6 +33,9 @@ def add_sweep(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--out", metavar="FILE", help="new CSV file with a row per run (with settings or series, default: in runs/)"
     )
+    parser.add_argument(
+        "--resume", action="store_true", help="continue the same sweep if it was interrupted; otherwise begin it"
+    )
     parser.add_argument("--series", action="store_true", help="keep each run's time series beside the CSV file")
     metric = "add a column: a function from a run's series to a number; repeat it for several"
     parser.add_argument("--metric", action="append", default=[], metavar="MODULE:FUNCTION", help=metric)
@@ -50,30 +52,36 @@ def _counts(text: str) -> list[int]:
 
 
 def _sweep(args: argparse.Namespace) -> int:
-    from swarm_consensus.run.progress import with_progress  # noqa: PLC0415
+    from swarm_consensus.run.progress import SweepProgress  # noqa: PLC0415
     from swarm_consensus.run.settings import fleet_variants, parse_settings  # noqa: PLC0415
     from swarm_consensus.run.sweep import Tally, summary, varied_runs, worst_notes  # noqa: PLC0415
     from swarm_consensus.run.sweep_results import SweepResults  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
-    console, began = terminal(), time.monotonic()
+    console = terminal()
     options = Options(world=args.world, vehicle=args.vehicle, physics=args.physics)
     worlds = fleet_variants(options, args.robots, parse_settings(args.set), console.out)
     varies = bool(worlds[0][0])
     results = SweepResults(
         worlds,
+        args.seeds,
+        args.physics,
         out=args.out or None,
         series=args.series,
         metrics=args.metric,
         plot=args.plot,
         plot_series=args.plot_series,
         plot_scale=args.plot_scale,
+        resume=args.resume,
         tabulates=varies,
     )
-    runs = results.keep(varied_runs(worlds, args.seeds, args.physics, args.jobs, args.cluster, results.request))
+    runs = results.keep(
+        partial(varied_runs, worlds, args.seeds, args.physics, args.jobs, args.cluster, results.request)
+    )
     tallies = [Tally() for _ in worlds]
-    with closing(runs):  # writes the table after Ctrl-C too
-        for number, verdict in with_progress(runs, len(worlds) * len(args.seeds), console):
+    progress = SweepProgress(len(worlds) * len(args.seeds), args.jobs, options, console)
+    with closing(runs):  # sorts the table after Ctrl-C too
+        for number, verdict in progress.over(runs, lambda: results.resumed):
             tallies[number].add(verdict)
     console.print(summary(worlds, tallies, results.own_metrics) if varies else tallies[0].table(results.own_metrics))
     for note in worst_notes(worlds, tallies):
@@ -81,5 +89,4 @@ def _sweep(args: argparse.Namespace) -> int:
     for name, path in (("Table", results.table), ("Series", results.series_folder), ("Figure", args.plot)):
         if path is not None:
             console.out(f"{name}: {path}", highlight=False)
-    suggest_full_build(began, console)
     return FAILED if any(tally.failed for tally in tallies) else SUCCESS

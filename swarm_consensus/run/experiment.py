@@ -178,7 +178,7 @@ def _run(options: Options, simulation: Engine, folder: Path, console: Console, d
     simulation.observers.append(film)
     notes: list[str] = []
     stopped: BaseException | None = None
-    progress = ProgressLine(monitor, console)
+    progress = ProgressLine(monitor, console, options)
     simulation.observers.append(progress)
     try:
         with progress:

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import gc
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
@@ -14,6 +12,7 @@ from swarm_consensus.robot.agent import Agent, tick_together
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.messages import ExternalInput, TickInput, TickOutput
+from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.scenario.configuration import agent_configs
@@ -148,14 +147,3 @@ def run_in_memory(
                 raise KeyboardInterrupt
             if realtime:
                 time.sleep(max(0.0, start + simulation.time - time.monotonic()))
-
-
-@contextmanager
-def infrequent_collection() -> Iterator[None]:
-    """Collect garbage less often: a run allocates many objects but few cycles."""
-    before = gc.get_threshold()
-    gc.set_threshold(max(before[0], 50_000) if before[0] else 0, *before[1:])
-    try:
-        yield
-    finally:
-        gc.set_threshold(*before)

@@ -23,7 +23,7 @@ from swarm_consensus.evaluation.recovery import finish, save_map, save_verdict
 from swarm_consensus.evaluation.report import LAST_SITE, map_png, plot_map, read_run, write_report
 from swarm_consensus.evaluation.series import SeriesFile, save_series, series_of
 from swarm_consensus.evaluation.verdict import Verdict, judge
-from swarm_consensus.run.memory import infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.disks import Disks

@@ -1,20 +1,18 @@
-"""The settings of a sweep: values for keys of the world file, the worlds that they give, and the table of results."""
+"""The settings of a sweep: values for keys of the world file, and the worlds that they give."""
 
 from __future__ import annotations
 
-import csv
 import json
 import math
 import re
 import reprlib
-from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 from pathlib import Path
 from typing import Any
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.experiment import SOURCE, plain, resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
@@ -25,7 +23,6 @@ from swarm_consensus.scenario.syntax.text import read
 MOST_SETTINGS = 1000  # each is validated before the first run, and stays in memory
 Variant = tuple[dict[str, Any], Scenario]  # one value for each varied key, and the world that has them
 _KEY = re.compile(r"[^.\[\]]+(?:\.[^.\[\]]+|\[[0-9]+\])*")
-_FORMULA = re.compile(r"\s*[-+=@]|[\t\r]")  # a spreadsheet evaluates text that begins like this
 
 
 def parse_settings(texts: Sequence[str]) -> dict[str, list[Any]]:
@@ -108,46 +105,9 @@ def _assign(content: dict[str, Any], key: str, value: Any) -> None:
 
 def label(setting: Mapping[str, Any]) -> str:
     """Return a setting as a short text."""
-    return shortened(", ".join(f"{key}={_text(value)}" for key, value in setting.items()))
+    return shortened(", ".join(f"{key}={as_text(value)}" for key, value in setting.items()))
 
 
-def _text(value: Any) -> str:
+def as_text(value: Any) -> str:
+    """Return text as it is, and any other value as JSON."""
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=str)
-
-
-def tabulated(runs: Iterable[tuple[int, Verdict]], out: Path) -> Generator[tuple[int, Verdict]]:
-    """Pass on runs with the numbers of their settings, and write those that have finished to a new CSV file."""
-    rows = []
-    try:
-        out.parent.mkdir(parents=True, exist_ok=True)
-        file = out.open("x", newline="", encoding="utf-8", errors="backslashreplace")
-    except OSError as error:
-        raise InputError([f"--out {out}: {(error.strerror or str(error)).lower()}; name a new file"]) from None
-    with file:
-        try:
-            for number, verdict in runs:
-                rows.append((number, verdict.seed, _row(verdict)))
-                yield number, verdict
-        finally:
-            rows.sort(key=lambda each: each[:2])
-            columns = dict.fromkeys(key for *_, row in rows for key in row)
-            writer = csv.writer(file, quoting=csv.QUOTE_NONNUMERIC)
-            writer.writerow(map(_cell, columns))
-            writer.writerows([_cell(row.get(key)) for key in columns] for *_, row in rows)
-            if not rows:
-                out.unlink()
-
-
-def _row(verdict: Verdict) -> dict[str, Any]:
-    metrics, failed = dict(verdict.metrics), " ".join(each.name for each in verdict.expectations if not each.held)
-    row: dict[str, Any] = metrics.pop("settings", {}) | {"seed": verdict.seed, "held": verdict.held, "failed": failed}
-    for name, value in metrics.items():
-        parts = {f"{name}.{key}": each for key, each in value.items()} if isinstance(value, dict) else {name: value}
-        row |= {f"metrics.{key}" if key in row else key: each for key, each in parts.items()}
-    return row
-
-
-def _cell(value: Any) -> Any:
-    if value is None or isinstance(value, int | float):
-        return value
-    return "'" * bool(_FORMULA.match(_text(value))) + _text(value)

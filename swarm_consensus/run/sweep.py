@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import os
 from bisect import insort
-from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import CancelledError
 from functools import partial
 from itertools import islice
@@ -31,7 +31,8 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.settings import Variant, label, variants
 from swarm_consensus.run.sweep_metrics import Metric
-from swarm_consensus.run.sweep_results import SweepRequest, SweepResults, SweptRun
+from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
+from swarm_consensus.run.sweep_results import SweepResults
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.world import Contact
 
@@ -208,6 +209,7 @@ def sweep(
     plot: str | Path | None = None,
     plot_series: str | None = None,
     plot_scale: str | None = None,
+    resume: bool = False,
 ) -> list[Verdict]:
     """Run a world in memory once for each seed and each combination of settings.
 
@@ -246,6 +248,8 @@ def sweep(
         The series to draw; by default ``disagreement``, or else ``formation_error`` or ``cohesion``.
     plot_scale
         ``"log"`` or ``"linear"``; by default ``disagreement`` and ``formation_error`` are logarithmic.
+    resume
+        Continue the same sweep if it was interrupted, and make only the missing runs. Otherwise begin it.
 
     Returns
     -------
@@ -259,9 +263,18 @@ def sweep(
     """
     worlds = variants(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), settings or {}, tell)
     results = SweepResults(
-        worlds, out=out, series=series, metrics=metrics, plot=plot, plot_series=plot_series, plot_scale=plot_scale
+        worlds,
+        seeds,
+        physics,
+        out=out,
+        series=series,
+        metrics=metrics,
+        plot=plot,
+        plot_series=plot_series,
+        plot_scale=plot_scale,
+        resume=resume,
     )
-    runs = results.keep(varied_runs(worlds, seeds, physics, jobs, cluster, results.request))
+    runs = results.keep(partial(varied_runs, worlds, seeds, physics, jobs, cluster, results.request))
     found = {(number, verdict.seed): verdict for number, verdict in runs}
     return [found[number, seed] for number in range(len(worlds)) for seed in seeds]
 
@@ -284,12 +297,17 @@ def varied_runs(
     jobs: int,
     cluster: str | None,
     request: SweepRequest,
+    finished: Container[tuple[int, int]] = (),
 ) -> Generator[SweptRun]:
-    """Do what `judged_runs` does for several worlds, and yield what `request` asks of each run."""
+    """Do what `judged_runs` does for several worlds, and yield what `request` asks of each run.
+
+    `finished` are runs to leave out, each as the index of its world and its seed.
+    """
     runs = (
         (seed, label(world[0]), partial(_varied_run, number, world, seed, physics, request))
         for number, world in enumerate(worlds)
         for seed in seeds
+        if (number, seed) not in finished
     )
     if cluster is None:
         calls = (delayed(_in_folder)(Path.cwd(), run) for *_, run in runs)

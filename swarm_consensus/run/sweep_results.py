@@ -1,79 +1,43 @@
-"""What a sweep takes from each run besides its verdict, and the files in which it keeps that."""
+"""The files in which a sweep keeps its runs."""
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
-from itertools import count
-from numbers import Real
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from contextlib import ExitStack
+from itertools import chain, count, takewhile
 from pathlib import Path
 
-import numpy as np
-
+from swarm_consensus import __version__
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.series import save_series, series_of
+from swarm_consensus.evaluation.series import save_series
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.plugins.hooks import Hooks
-from swarm_consensus.run.settings import Variant, tabulated
-from swarm_consensus.run.sweep_figure import RunCurves, SweepFigure, curves_of
-from swarm_consensus.run.sweep_metrics import Arrays, Metric, evaluate, named_metrics
-from swarm_consensus.simulation.physics.world import Contact
+from swarm_consensus.run.settings import Variant
+from swarm_consensus.run.sweep_figure import SweepFigure
+from swarm_consensus.run.sweep_journal import SweepJournal, identity_of, is_journal_of, journal_of
+from swarm_consensus.run.sweep_metrics import Metric, named_metrics
+from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
+from swarm_consensus.run.sweep_table import SweepTable
+from swarm_consensus.scenario.reading.loading import dump
 
-
-@dataclass(frozen=True, slots=True)
-class SweptRun:
-    """What a worker returns. A worker writes no file, since it may be on another machine."""
-
-    number: int  # index of the setting
-    verdict: Verdict
-    own_metrics: tuple[str, ...]  # the names of the user's metrics in the verdict
-    series: Arrays | None
-    curves: RunCurves | None
-
-
-@dataclass(frozen=True, slots=True)
-class SweepRequest:
-    """What a worker is to take from each run."""
-
-    metrics: Mapping[str, Metric] = field(default_factory=dict)
-    keeps_series: bool = False
-    plots: bool = False
-    plot_series: str | None = None
-
-    def answer(self, number: int, verdict: Verdict, monitor: Monitor, contacts: Sequence[Contact]) -> SweptRun:
-        """Add the user's metrics to the verdict of a finished run. Raises `InputError` if one of them fails."""
-        series = {}
-        if self.metrics or self.keeps_series or self.plots:
-            series = {name: np.asarray(each) for name, each in series_of(monitor, contacts).items()}
-        for array in series.values():
-            array.flags.writeable = False  # a metric must not change what is stored and drawn
-        try:
-            verdict.metrics.update({name: evaluate(name, metric, series) for name, metric in self.metrics.items()})
-            curves = curves_of(series, self.plot_series) if self.plots else None
-        except InputError as error:  # a series may be missing because the user's behaviour has failed
-            notes = [f"note on seed {verdict.seed}: {note}" for note in verdict.notes]
-            raise InputError([*error.problems, *notes]) from None
-        judges = [judge for judge in monitor.judges if isinstance(judge, Hooks)]  # those of a user's systems
-        judged = [name for judge in judges for name, value in judge.metrics().items() if isinstance(value, Real)]
-        return SweptRun(
-            number=number,
-            verdict=verdict,
-            own_metrics=(*judged, *self.metrics),
-            series=series if self.keeps_series else None,
-            curves=curves,
-        )
+Finished = set[tuple[int, int]]  # runs, each as the index of its setting and its seed
 
 
 class SweepResults:
     """The table, the series and the figure of a sweep over `worlds`. The arguments are those of `sweep`.
 
-    With `tabulates` or `series`, the table is in ``runs`` unless `out` names it. Raises `InputError`.
+    With `tabulates`, `series` or `resume`, the table is in ``runs`` unless `out` names it. Raises `InputError`.
+
+    Attributes
+    ----------
+    resumed
+        The number of runs that an earlier attempt has finished; known once `keep` has yielded.
     """
 
     def __init__(
         self,
         worlds: Sequence[Variant],
+        seeds: Sequence[int],
+        physics: str,
         *,
         out: str | Path | None,
         series: bool,
@@ -81,6 +45,7 @@ class SweepResults:
         plot: str | Path | None,
         plot_series: str | None,
         plot_scale: str | None,
+        resume: bool,
         tabulates: bool = False,
     ) -> None:
         if plot is None and (plot_series or plot_scale):
@@ -88,32 +53,88 @@ class SweepResults:
         settings = [setting for setting, _ in worlds]
         self.figure = None if plot is None else SweepFigure(Path(plot), settings, plot_series, plot_scale)
         self.request = SweepRequest(named_metrics(metrics), series, plot is not None, plot_series)
+        runs = seeds if isinstance(seeds, range) else [*map(int, seeds)], physics, settings
+        asked = __version__, runs, [*self.request.metrics], series, plot is not None, plot_series
         self.table = None if out is None else Path(out)
-        if out is None and (tabulates or series):
-            names = (Path("runs", f"{worlds[0][1].name}-sweep-{number}.csv") for number in count(1))
-            self.table = next(path for path in names if not (path.exists() or _series_folder(path).exists()))
+        has_table = out is not None or tabulates or series or resume
+        self._identity = identity_of([*asked, *[dump(world) for _, world in worlds]]) if has_table else b""
+        if out is None and has_table:
+            self.table = self._default_table(worlds[0][1].name, resume)
         self.series_folder = _series_folder(self.table) if self.table and series else None
-        if self.series_folder is not None and self.series_folder.exists():
-            raise InputError([f"--out {out}: the folder for its series, {self.series_folder}, exists; name a new file"])
+        self._resumes = self.table is not None and self._may_resume(self.table, resume)
         self.own_metrics: list[str] = []  # names, of the runs so far
+        self.resumed = 0
 
-    def keep(self, runs: Iterable[SweptRun]) -> Generator[tuple[int, Verdict]]:
-        """Store each run, and yield the index of its setting with its verdict. The figure follows the last one."""
-        verdicts = map(self._store, runs)
-        yield from verdicts if self.table is None else tabulated(verdicts, self.table)
+    def _default_table(self, world: str, resume: bool) -> Path:
+        """Return the first free name, or with `resume` the last table of this sweep that is unfinished."""
+        used = list(takewhile(_is_used, (Path("runs", f"{world}-sweep-{number}.csv") for number in count(1))))
+        unfinished = [path for path in used if resume and is_journal_of(journal_of(path), self._identity)]
+        return unfinished[-1] if unfinished else Path("runs", f"{world}-sweep-{len(used) + 1}.csv")
+
+    def _may_resume(self, table: Path, resume: bool) -> bool:
+        """Return whether an unfinished sweep goes on. Raises `InputError` if anything else would be replaced."""
+        journal = journal_of(table)
+        if journal.exists():
+            if not resume:
+                raise InputError([f"--out {table}: its sweep is unfinished; add --resume, or name a new file"])
+            if not is_journal_of(journal, self._identity):
+                other = "another world, version or seeds, or other settings, metrics or plots"
+                raise InputError([f"--resume: {table} was begun with {other}; repeat those, or name a new file"])
+            return True
+        if resume and table.exists():
+            raise InputError([f"--resume: {table} is not the table of an unfinished sweep; name a new file"])
+        if self.series_folder is not None and self.series_folder.exists():
+            raise InputError(
+                [f"--out {table}: the folder for its series, {self.series_folder}, exists; name a new file"]
+            )
+        return False
+
+    def keep(self, running: Callable[[Finished], Iterable[SweptRun]]) -> Generator[tuple[int, Verdict]]:
+        """Store each run, and yield the index of its setting with its verdict. The figure follows the last one.
+
+        `running` yields all runs but those that are finished already, which come first here.
+        """
+        if self.table is None:
+            yield from map(self._note, running(set()))
+        else:
+            yield from self._tabulated(self.table, running)
         if self.figure is not None:
             self.figure.save()
 
-    def _store(self, run: SweptRun) -> tuple[int, Verdict]:
-        self.own_metrics += [name for name in run.own_metrics if name not in self.own_metrics]
+    def _tabulated(
+        self, path: Path, running: Callable[[Finished], Iterable[SweptRun]]
+    ) -> Generator[tuple[int, Verdict]]:
+        is_finished = False
+        with ExitStack() as files:
+            table = SweepTable(path, replaces=self._resumes)
+            files.callback(table.close)
+            journal = SweepJournal(journal_of(path), self._identity)
+            files.callback(lambda: journal.close(is_finished=is_finished))
+            self.resumed = len(journal.earlier)
+            new = running({(run.number, run.verdict.seed) for run in journal.earlier})
+            for run in chain(journal.earlier, (self._stored(run, journal) for run in new)):
+                table.add(run.number, run.verdict)
+                yield self._note(run)
+            is_finished = True
+
+    def _stored(self, run: SweptRun, journal: SweepJournal) -> SweptRun:
         if self.series_folder is not None and run.series is not None:
             folder = self.series_folder / f"setting{run.number}-seed{run.verdict.seed}"
             folder.mkdir(parents=True, exist_ok=True)
             save_series(folder, run.series)
             run.verdict.metrics["series_file"] = str(folder / "series.npz")
+        journal.add(run)
+        return run
+
+    def _note(self, run: SweptRun) -> tuple[int, Verdict]:
+        self.own_metrics += [name for name in run.own_metrics if name not in self.own_metrics]
         if self.figure is not None and run.curves is not None:
             self.figure.add(run.number, run.curves)
         return run.number, run.verdict
+
+
+def _is_used(table: Path) -> bool:
+    return table.exists() or _series_folder(table).exists() or journal_of(table).exists()
 
 
 def _series_folder(table: Path) -> Path:

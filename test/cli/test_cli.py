@@ -256,8 +256,8 @@ def test_failing_run_exits_with_1(world: Path, tmp_path: Path) -> None:
 )
 def test_only_a_long_run_on_a_slower_build_names_the_full_build(world, capsys, monkeypatch, build, long_s, is_named):
     monkeypatch.setattr("swarm_consensus.compiled.BUILD", build)
-    monkeypatch.setattr("swarm_consensus.cli.simulating._LONG_RUN_S", long_s)
-    assert status("sweep", str(world), "--seeds", "1", "--jobs", "1") == 0
+    monkeypatch.setattr("swarm_consensus.run.duration.LONG_S", long_s)
+    assert status("sweep", str(world), "--seeds", "1..2", "--jobs", "1") == 0
     assert ("make full" in capsys.readouterr().out) == is_named
 
 

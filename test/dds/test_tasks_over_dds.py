@@ -176,7 +176,7 @@ def test_signed_tasks_are_sent_one_by_one(tmp_path: Path, capfd: pytest.CaptureF
         site.until(lambda: site.statuses["rover_0"].get("task") == "parcel")
         signed = "--operator ada --scenario world.yaml"
         denied, allowed = swarm(site, f"add {tmp_path}/tasks.yaml {signed}", 1).splitlines()
-        assert swarm(site, f"prioritise spare -4 {signed}").startswith("ada: prioritise spare: allowed, entry")
+        assert swarm(site, f"prioritise parcel -4 {signed}").startswith("ada: prioritise parcel: allowed, entry")
         cancelled, again, unknown = swarm(site, f"cancel spare spare other {signed}", 1).splitlines()
         assert re.match(r"ada: suspend: allowed, entry \d+", swarm(site, f"suspend rover_0 {signed}"))
     assert denied.startswith("task parcel: task 'parcel' exists with other content")
@@ -189,6 +189,6 @@ def test_signed_tasks_are_sent_one_by_one(tmp_path: Path, capfd: pytest.CaptureF
     assert "name the keys with --keys" in capfd.readouterr().err
     assert main(["task", "list", str(home), "--keys", str(home / "keys"), "--json"]) == 0
     assert [(row["name"], row["priority"]) for row in json.loads(capfd.readouterr().out)] == [
-        ("parcel", 0),
-        ("spare", -4),
+        ("parcel", -4),
+        ("spare", 0),
     ]

@@ -90,7 +90,9 @@ def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders):
     shield.reset((0.0, 0.0, 1.0), None, None)
     for is_closed in (False, True, False):
         neighbours.parking_closed = is_closed
-        planner.update(TickContext(TickInput(1, None, ()), shield, neighbours, None))
+        planner.update(context := TickContext(TickInput(1, None, ()), shield, neighbours, None))
+        while planner.is_changing:
+            planner.update(context)
         site.aim(3.0, 0.0)
         site.review(neighbours, here, False)
         assert (

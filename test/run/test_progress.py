@@ -11,6 +11,7 @@ from rich.console import Console
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.run import progress
+from swarm_consensus.run.options import Options
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.scenario import Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
@@ -29,7 +30,7 @@ PAIR = Scenario(
 )
 
 
-def shown(monkeypatch: pytest.MonkeyPatch, *, terminal: bool, pace: float, width: int = 120) -> tuple[str, int]:
+def shown(monkeypatch, *, terminal, pace, width=120, options=None):
     """Run 30 s with a given wall time per tick. Return the output and the bar's redraws."""
     wall, drawn = [100.0], []
     monkeypatch.setattr(progress.time, "monotonic", lambda: wall[0])
@@ -40,7 +41,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, *, terminal: bool, pace: float, width
     position = np.array([robot.position for robot in robots])
     truth = Truth(position, np.tile([0.0, 0.0, 0.0, 1.0], (2, 1)), np.zeros((2, 3)), np.zeros((2, 3)))
     monitor = Monitor(PAIR, robots, substeps=12)
-    line = ProgressLine(monitor, console)
+    line = ProgressLine(monitor, console, options)
     refresh = line._bar.refresh
     monkeypatch.setattr(line._bar, "refresh", lambda: drawn.append(wall[0]) or refresh())  # type: ignore[func-returns-value]
     with line:
@@ -86,3 +87,13 @@ def test_on_80_columns_nothing_is_cut_off(monkeypatch: pytest.MonkeyPatch) -> No
     assert all(line.rstrip().endswith("alive") for line in told)
     more = len("3600 of 3600 s, 12.5x, lambda2 100.00, 100 alive") - len("29 of 30 s, 5.0x, lambda2 2.00, 2 alive")
     assert max(map(len, told)) + more <= 80  # an hour, and a hundred robots
+
+
+def test_a_long_run_says_at_its_start_how_long_it_takes_and_what_is_faster(monkeypatch):
+    monkeypatch.setattr("swarm_consensus.compiled.BUILD", "compiled, full build")
+    options = Options("pair", transport="dds", physics="kinematic")
+    first, *others = shown(monkeypatch, terminal=False, pace=0.5, options=options)[0].splitlines()
+    # 600 ticks of 0.5 s
+    assert first == "note: this run will take about 5 min. Faster: --transport memory, with the same results."
+    assert not any("note" in line for line in others)
+    assert "note" not in shown(monkeypatch, terminal=False, pace=0.05, options=options)[0]

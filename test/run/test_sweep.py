@@ -9,7 +9,9 @@ from rich.console import Console
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Expectation, Verdict
-from swarm_consensus.run.progress import with_progress
+from swarm_consensus.run import progress
+from swarm_consensus.run.options import Options
+from swarm_consensus.run.progress import SweepProgress
 from swarm_consensus.run.sweep import table, worst
 
 
@@ -60,10 +62,24 @@ def test_completion_order_changes_nothing() -> None:
     assert shown(runs[::-1]) == shown(runs[10:] + runs[:10]) == rows
 
 
-def test_long_sweep_prints_every_tenth_without_a_terminal() -> None:
-    told = io.StringIO()
-    assert [*with_progress(range(250), 250, Console(file=told, force_terminal=False))] == [*range(250)]
-    assert told.getvalue().splitlines() == [f"{25 * tenth} of 250 runs" for tenth in range(1, 11)]
+def test_a_sweep_logs_its_progress_and_says_early_how_long_it_takes(monkeypatch):
+    told, wall = io.StringIO(), [0.0]
+    monkeypatch.setattr(progress.time, "monotonic", lambda: wall[0])
+    monkeypatch.setattr("swarm_consensus.compiled.BUILD", "compiled, full build")
+
+    def runs():
+        for seed in range(100):
+            wall[0] += 6.0 * (seed >= 40)  # the first 40 come from an earlier attempt
+            yield 0, verdict(seed)
+
+    shown = SweepProgress(100, 1, Options("pair", physics="pybullet"), Console(file=told, force_terminal=False))
+    assert len([*shown.over(runs(), lambda: 40)]) == 100
+    assert told.getvalue().splitlines()[:4] == [
+        "40 of 100 runs were finished before",
+        "note: this sweep will take about 6 min. Faster: --physics kinematic, without rigid bodies.",
+        "42 of 100 runs, 0 failed; about 6 min left",  # a line at most every 10 s
+        "44 of 100 runs, 0 failed; about 6 min left",
+    ]
 
 
 def test_robots_that_coincide_are_the_nearest() -> None:

@@ -6,7 +6,6 @@ import csv
 import json
 import re
 import shlex
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -18,8 +17,9 @@ import swarm_consensus as sc
 from swarm_consensus.cli import main
 from swarm_consensus.cli.program import build_parser
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.run.settings import parse_settings, tabulated, variants
+from swarm_consensus.run.settings import parse_settings, variants
 from swarm_consensus.run.sweep import sweep
+from swarm_consensus.run.sweep_table import SweepTable
 
 WORLD = """
 file_version: 1
@@ -135,14 +135,10 @@ def test_bad_settings_are_refused_before_any_run(
     assert (Path("runs").exists(), Path("pair.yaml").read_text()) == (False, WORLD)
 
 
-def test_an_interrupted_table_has_the_finished_runs_and_no_formula() -> None:
-    def runs() -> Iterator[tuple[int, Verdict]]:
-        settings = {"description": '=1+1,"x"\n', "@key": " -a", "robots": [1], "x": -2}
-        yield 0, Verdict("pair", 0, (), {"settings": settings, "robots": 1, "arrival_s": {"a": None}})
-        raise KeyboardInterrupt
-
-    with pytest.raises(KeyboardInterrupt):
-        list(tabulated(runs(), Path("table.csv")))
+def test_a_table_has_no_formula() -> None:
+    settings = {"description": '=1+1,"x"\n', "@key": " -a", "robots": [1], "x": -2}
+    verdict = Verdict("pair", 0, (), {"settings": settings, "robots": 1, "arrival_s": {"a": None}})
+    SweepTable(Path("table.csv")).add(0, verdict)
     (row,) = rows("table.csv")
     assert [row[key] for key in ("description", "'@key", "robots", "x")] == ['\'=1+1,"x"\n', "' -a", "[1]", "-2"]
     assert (row["metrics.robots"], row["arrival_s.a"]) == ("1", "")

@@ -290,7 +290,7 @@ def test_leaving_out_what_lies_beyond_the_floor_does_not_change_the_gap(seed):
 def test_the_quick_test_of_visibility_admits_every_disc_that_the_scans_have_cleared():
     rule, vehicle, views = scanned_hall(0)
     (shape,), rng = rule._model.shapes, np.random.default_rng(0)
-    cleared, outcomes = HidingPlaces(views, vehicle, 0.0, 9.0).cleared(shape), set()
+    cleared, outcomes = HidingPlaces(views, vehicle, 0.0, 9.0).cleared(shape, [(0j, 20.0)]), set()
     for x, y, radius in rng.uniform((-9, -3, 0.01), (9, 3.5, 0.6), (200, 3)):
         is_cleared = cleared.contains(shapely.Point(x, y).buffer(radius, quad_segs=4))
         outcomes.add((is_cleared, may_be_cleared(views, vehicle, shape, [(complex(x, y), radius)])))

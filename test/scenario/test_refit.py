@@ -68,11 +68,12 @@ def test_every_world_accepts_large_vehicles(name: str) -> None:
     for kind in {model_of(scenario, entry.vehicle).kind for entry in scenario.robots}:
         refit = with_vehicle(scenario, LARGE[kind])
         # separation of two copters: 1.72 m instead of 0.54; tracking error bound of an outdoor rover: 0.65 m instead of
-        # 0.18; `sortie` and the surveys have copters, four worlds have larger vehicles, and only walls crowd `alone`
+        # 0.18; `sortie` and the surveys have copters, five worlds have larger vehicles, and only walls crowd `alone`
         sizes = {
             "sortie": 1.0,
             "survey": 1.0,
             "long_survey": 1.0,
+            "pilot": 1.5,
             "search": 2.5,
             "alone": 2.5,
             "crowd": 3.0,

@@ -63,6 +63,22 @@ def test_ranges_equal_the_intersections_of_lines_with_polygons(seed: int) -> Non
     assert np.minimum(fan.ranges, 9.0) == pytest.approx(np.nan_to_num(expected, nan=9.0), abs=1e-9)
 
 
+@pytest.mark.parametrize("seed", range(4))
+def test_each_piece_of_a_moving_sweep_equals_the_intersections_from_its_own_origin(seed: int) -> None:
+    rng = np.random.default_rng(seed)
+    polygons = [star(rng, *place) for place in rng.uniform(-14, 14, (60, 2))]
+    origins, firsts = rng.uniform(-0.3, 0.3, (12, 2)) @ (1, 1j), rng.uniform(-9, 9) + 0.5 * np.arange(12)
+    fan, disc = Fan(origins, firsts, np.full(12, 0.05), np.full(12, 10)), shapely.Point(2, 1).buffer(0.6, quad_segs=256)
+    Outlines(polygons).add_to(fan, 9.0)
+    fan.add_disc(2.0, 1.0, 0.6)
+    starts = origins.repeat(10)
+    ends = starts + 9.0 * np.exp(1j * (firsts[:, None] + 0.05 * np.arange(10)).ravel())
+    lines = shapely.linestrings(np.column_stack((starts.real, ends.real)), np.column_stack((starts.imag, ends.imag)))
+    solid = shapely.union_all([disc, *map(shapely.Polygon, polygons)])
+    expected = shapely.distance(shapely.points(starts.real, starts.imag), shapely.intersection(lines, solid))
+    assert np.minimum(fan.ranges, 9.0) == pytest.approx(np.nan_to_num(expected, nan=9.0), abs=1e-3)
+
+
 def test_no_beam_slips_through_a_corner_or_along_an_edge() -> None:
     obstacles = [box(1, 1, 2, 2), box(3, 0, 4, 0.5), {"polygon_m": [[-2, 0], [-3, 1], [-3, -1]]}]
     ranges = ranges_in({}, obstacles=obstacles)

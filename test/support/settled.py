@@ -9,7 +9,8 @@ import numpy as np
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.run.experiment import make_engine
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
+from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 

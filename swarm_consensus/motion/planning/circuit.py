@@ -22,6 +22,7 @@ from swarm_consensus.motion.planning.visibility_graph import VisibilityGraph
 from swarm_consensus.motion.planning.zone_costs import ACROSS, ZoneLayout
 from swarm_consensus.motion.planning.zone_routes import on_outlines
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import at_once
 
 _NEAREST: Final = 16  # vertices on outlines to which a vertex is joined; the planner's graph has these edges too
 
@@ -38,7 +39,7 @@ class Circuit:
         lanes = {index: zone.direction for index, zone in enumerate(layout.zones) if zone.direction is not None}
         self._lanes = shapely.STRtree([layout.polygons[index] for index in lanes])
         self._directions = np.array([(math.cos(angle), math.sin(angle)) for angle in lanes.values()]).reshape(-1, 2)
-        walls, bends = VisibilityGraph(free), on_outlines(layout, free)
+        walls, bends = at_once(VisibilityGraph(free).connecting()), on_outlines(layout, free)
         self._corners = walls.corners
         self._at = np.concatenate((walls.corners.at, bends))
         pairs = np.concatenate((np.column_stack(walls.links[:2]), self._pairs_with(bends)))

@@ -87,7 +87,7 @@ class ShortestPaths:
     def __init__(self, walls: shapely.Geometry, fence: Array, clearance: float) -> None:
         self._open = bool(shapely.is_empty(walls))  # compiled code rejects a numpy.bool
         self._fence, self._clearance = fence, clearance
-        inside = shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
+        inside = _area_of(fence)
         self._free = free_space(walls, inside, clearance)
         self._taken: tuple[shapely.Geometry, ...] = ()  # closed regions not yet subtracted from it
         self._index: MeshIndex | None = None  # of a large map, once a robot uses it
@@ -96,11 +96,12 @@ class ShortestPaths:
         self._original: ShortestPaths | None = None  # of that copy
         self._is_prebuilt = self._open
         if not self._open:
-            self._build(walls, inside)
+            at_once(self._building(walls, inside))
 
-    def _build(self, walls: shapely.Geometry, inside: shapely.Geometry) -> None:
+    def _building(self, walls: shapely.Geometry, inside: shapely.Geometry) -> Work[None]:
         clearance = self._clearance
-        self._graph = VisibilityGraph(self._free)
+        graph: VisibilityGraph = yield from VisibilityGraph(self._free).connecting()
+        self._graph = graph
         around = shapely.box(*inside.buffer(1.0 + clearance).bounds)
         self._edges: tuple[EdgeGrid, ...] = (EdgeGrid(around.difference(self._free.buffer(HAIR, join_style="mitre"))),)
         self._near: list[tuple[shapely.Geometry, float]] = [(walls, GRAZE * clearance)]  # and their distances in `sees`
@@ -169,7 +170,7 @@ class ShortestPaths:
         other = ShortestPaths(_NOTHING, self._fence, self._clearance)
         other._open = False
         if self._open:
-            other._build(_NOTHING, self._free.envelope)
+            at_once(other._building(_NOTHING, self._free.envelope))
             return other
         other._free, other._graph, other._index = self.free, self._graph, self._index
         other._edges, other._near = self._edges, self._near
@@ -227,11 +228,22 @@ class ShortestPaths:
     def adding(self, walls: shapely.Geometry) -> Work[ShortestPaths]:
         """Return the result of `past`, in steps."""
         if self._open:
-            return ShortestPaths(walls, self._fence, self._clearance)
+            return (yield from self._with_first(walls))
         kept = self._clearance
         wider = [walls.buffer(wide, quad_segs=ROUND) for wide in (kept, kept - THIN, kept - HAIR, GRAZE * kept)]
         yield 300 + 20 * int(shapely.get_num_coordinates(walls))
         return (yield from self._changed(wider))
+
+    def _with_first(self, walls: shapely.Geometry) -> Work[ShortestPaths]:
+        """Build a new map, since an open one has no graph to update."""
+        other, inside = ShortestPaths(_NOTHING, self._fence, self._clearance), _area_of(self._fence)
+        if not walls.is_empty:
+            other._open = False
+            other._is_prebuilt = False
+            other._free = free_space(walls, inside, self._clearance)
+            yield 300 + 10 * int(shapely.get_num_coordinates(walls))
+            yield from other._building(walls, inside)
+        return other
 
     def warming(self) -> Work[None]:
         """Compute what the first query after `adding` would."""
@@ -517,6 +529,10 @@ def _dijkstra(edges: VisibilityEdges, goal: int) -> tuple[list[float], list[int]
 def _near_by(projected: Array, place: Array) -> bool:
     """Return whether a point is close enough to its projection for a path to start or end there."""
     return math.dist(projected, place[:2]) <= GRAZED
+
+
+def _area_of(fence: Array) -> shapely.Polygon:
+    return shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
 
 
 def planner_for(polygons: Collection[Array], fence: Array, clearance: float) -> ShortestPaths:

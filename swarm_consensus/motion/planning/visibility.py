@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 import numpy as np
+import numpy.ma  # `np.unique` would import it in a tick
 import shapely
 from numpy.typing import NDArray
 
@@ -148,7 +149,7 @@ class VisibilityMesh:
     def __init__(self, free: shapely.Geometry, corners: Corners) -> None:
         self.mesh, self._corners = Triangles(free, corners.at), corners
 
-    def seen_from(self, sources: Places) -> tuple[Places, Places]:
+    def seen_from(self, sources: Places) -> Work[tuple[Places, Places]]:
         """Return the visible, mutually tangent pairs that include one of the corners `sources`, (k,).
 
         The result is two index arrays in ascending order, with each pair once and its lower index first.
@@ -161,7 +162,9 @@ class VisibilityMesh:
         found = [self._taut(corners, start[beside], end[beside])]
         for lowest in range(0, len(sources), TOGETHER):
             near = np.flatnonzero(np.isin(mesh.corner[mesh.start], sources[lowest : lowest + TOGETHER]))
-            found += self._looking(corners, mesh.corner[mesh.start[near]], mesh.next[near])
+            for pairs in self._looking(corners, mesh.corner[mesh.start[near]], mesh.next[near]):
+                found.append(pairs)
+                yield 200 + len(near) // 4
         one, other = map(np.concatenate, zip(*found, strict=True))
         return np.divmod(np.unique(np.minimum(one, other) * count + np.maximum(one, other)), max(count, 1))
 

@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.motion.planning.visibility import Corners, Places, VisibilityMesh, corners_of
 from swarm_consensus.utilities.arrays import Array, length
-from swarm_consensus.utilities.work import Work
+from swarm_consensus.utilities.work import Work, at_once
 
 WHOLE = 4096  # largest number of corners for which the whole graph is built at once
 _BATCH = 200  # vertices whose edges are tested in one step
@@ -43,7 +43,7 @@ class VisibilityEdges(NamedTuple):
 
 
 class VisibilityGraph:
-    """The corners of `free`, a set of disjoint polygons, and the edges computed so far."""
+    """The corners of `free`, a set of disjoint polygons, and the edges computed so far. Call `connecting` first."""
 
     def __init__(self, free: shapely.Geometry) -> None:
         self.corners: Corners = corners_of(free)
@@ -54,12 +54,21 @@ class VisibilityGraph:
         self._free, self._own = free, count
         self._closed: tuple[shapely.Geometry, ...] = ()  # regions removed from the free space
         self.lookout = VisibilityMesh(free, self.corners)
+
+    def connecting(self) -> Work[VisibilityGraph]:
+        """Compute all edges, unless the map is large, and return the graph."""
+        count = len(self.corners.at)
+        yield 500 + 20 * count  # for the constructor
         if 0 < count <= WHOLE:
-            self.expand_corners(np.arange(count))
+            yield from self._expanding(np.arange(count))
+        return self
 
     def expand_corners(self, indices: Places) -> None:
         """Expand the given corners, (k,), which must not be expanded yet."""
-        first, second = self.lookout.seen_from(indices)
+        at_once(self._expanding(indices))
+
+    def _expanding(self, indices: Places) -> Work[None]:
+        first, second = yield from self.lookout.seen_from(indices)
         new = ~(self.looked[first] | self.looked[second])
         self._add_edges(first[new], second[new])
         self.looked[indices] = True

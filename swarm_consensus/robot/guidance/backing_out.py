@@ -25,6 +25,7 @@ _WAIT_S = 12.0  # in the lay-by
 _TOWARDS = 0.2  # cosine of the least angle between the way to a lay-by and a teammate
 _STUCK_S = 15.0  # without progress towards a lay-by, after which the robot waits where it is
 _LONGEST_S = 90.0  # of the whole manoeuvre
+_TRIED = 24  # places for a lay-by in one tick
 _SPACING, _KEPT = 0.5, 60  # m between the points of the robot's track, and their number
 
 
@@ -37,6 +38,7 @@ class BackingOut:
         self._track: deque[complex] = deque(maxlen=_KEPT)
         self._jammed = 0.0  # s
         self._watch = ProgressWatch(_SPACING)  # of the way to the lay-by
+        self._untried: list[tuple[complex, complex]] = []  # the rest of `_lay_bys`
         self._left = 0.0  # s until it goes on
         self.goal: complex | None = None
         self.course = 0.0  # rad, in which the robot wants to go; its owner sets it
@@ -57,26 +59,38 @@ class BackingOut:
         gap = math.inf if nearest is None else nearest.gap
         self.follows = gap < FOLLOWING and (self.follows or is_blocked)
         if nearest is None or gap > _JAMMED:
+            self._untried = []
             return
         patience = 1.0 if math.cos(nearest.direction - _WEST) > 0.0 else _SECOND_S
         if self._jammed > patience + _BESIDE_S * (math.cos(nearest.direction - self.course) < math.cos(_AHEAD)):
-            self.goal = self._lay_by(here, nearest, paths)
-            self._left = _LONGEST_S
-            self._watch.restart()
-            self._jammed = 0.0
+            self._untried = self._untried or self._lay_bys(here, nearest)
+            self._try_lay_bys(paths)
+        else:
+            self._untried = []
 
     def end_after_wait(self) -> None:
         """End the manoeuvre after the wait in a lay-by, also if the robot does not get there."""
         self._left = min(self._left, _WAIT_S)
 
-    def _lay_by(self, here: complex, nearest: HidingPlace, paths: PathGuide) -> complex | None:
-        """Return the last free place beside the track that leads away from a teammate, on the right if it can."""
+    def _lay_bys(self, here: complex, nearest: HidingPlace) -> list[tuple[complex, complex]]:
+        """Return the track's points with the places beside them that lead away from a teammate, the best first."""
+        found = []
         for later, point in pairwise(reversed(self._track)):
             right = -1j * self._aside * (later - point) / abs(later - point)
-            for place in (point + right, point - right):
-                if math.cos(cmath.phase(place - here) - nearest.direction) > _TOWARDS:
-                    continue
-                ends = np.array([(point.real, point.imag), (place.real, place.imag)])
-                if math.dist(paths.nearest_free_point(ends[1]), ends[1]) < 0.1 and paths.sees(*ends):
-                    return place
-        return None
+            found += [(point, point + right), (point, point - right)]
+        return [each for each in found if math.cos(cmath.phase(each[1] - here) - nearest.direction) <= _TOWARDS]
+
+    def _try_lay_bys(self, paths: PathGuide) -> None:
+        tried, self._untried = self._untried[:_TRIED], self._untried[_TRIED:]
+        self.goal = next((place for point, place in tried if _is_open(paths, point, place)), None)
+        if self.goal is not None or not self._untried:
+            self._untried = []
+            self._left = _LONGEST_S
+            self._watch.restart()
+            self._jammed = 0.0
+
+
+def _is_open(paths: PathGuide, point: complex, place: complex) -> bool:
+    """Return whether a place is free, and visible from a point; m."""
+    ends = np.array([(point.real, point.imag), (place.real, place.imag)])
+    return math.dist(paths.nearest_free_point(ends[1]), ends[1]) < 0.1 and paths.sees(*ends)

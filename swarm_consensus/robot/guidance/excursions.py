@@ -14,6 +14,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
+from swarm_consensus.motion.planning.budget import PER_TICK
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.active_orders import ActiveOrders
@@ -32,6 +33,7 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import Work, advance
 
 _HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory
 _CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim; also the pause before the next one
@@ -86,14 +88,14 @@ class ExcursionControl:
         self._aside: tuple[float, float] | None = None  # m, instead of a return place that is near a lost robot
         self._partners: list[int] = []  # to which it had links when it left
         self._borders: list[object] = []  # that the planner knows
+        self._drawing: tuple[Work[None], Territory | None] | None = None  # of a claim, and the entry that it replaces
 
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
         if now.tick % max(self._rate // 2, 1) == 0 and self._config.roster[self._config.index].lands:
             self._count_voters(now)
-        if not (
-            territories.is_used or excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
-        ):
+        may_leave = excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
+        if not (territories.is_used or may_leave or self._drawing):
             return
         self.hold = None
         self.goal = None
@@ -104,7 +106,11 @@ class ExcursionControl:
         if self._orders.task.behaviour != self._behaviour:
             self._behaviour = self._orders.task.behaviour
             excursion.plan = None
-        if own is None or (own.stage is ClaimStage.RELEASED and not territories.is_pending):
+        if self._drawing is not None and (excursion.plan is None or self._drawing[1] != own):
+            self._drawing = None
+        if self._drawing is not None:
+            self._draw()
+        elif own is None or (own.stage is ClaimStage.RELEASED and not territories.is_pending):
             self._regroup(now, own)
         elif own.stage is ClaimStage.CLAIMED:
             self._await_grant(now, own)
@@ -184,9 +190,9 @@ class ExcursionControl:
             excursion.plan = self._automatic = self._own_plan(now, home, task.goal if dock is None else None)
         if excursion.plan is None or (self._planner.is_changing and not excursion.plan.is_urgent):
             return
-        if self._claim(now, excursion.plan):
+        self._claim(now, excursion.plan)
+        if excursion.plan is not None:
             self._enter(ExcursionPhase.CLAIMING, now.tick)
-            self.hold = _CLAIMING
 
     def _watch_links(self, now: TickContext, goal: tuple[float, float] | None) -> None:
         """Note whether links leave the robot less than a third of its speed towards a goal, m."""
@@ -232,29 +238,40 @@ class ExcursionControl:
         inside = self._shapes.inner(shapely.Polygon(self._config.fence)).union(shapely.Point(pad).buffer(_HOME))
         return self._shapes.clear_of_lost(inside, pad) or pad
 
-    def _claim(self, now: TickContext, plan: ExcursionPlan) -> bool:
+    def _claim(self, now: TickContext, plan: ExcursionPlan) -> None:
+        """Begin to draw a territory. The robot stands until it is claimed; a refusal ends the plan."""
+        self._drawing = self._claiming(now, plan), self._territories.own
+        self._draw()
+
+    def _draw(self) -> None:
+        assert self._drawing is not None
+        if advance(self._drawing[0], PER_TICK):  # a robot that stands needs little for its path
+            self._drawing = None
+        if self._excursion.plan is not None:
+            self.hold = _CLAIMING
+
+    def _claiming(self, now: TickContext, plan: ExcursionPlan) -> Work[None]:
         excursion, pad = self._excursion, self._sortie.pad
         pad = self._beside_lost(pad) if pad is not None and self._sortie.lands_if_cut_off else None
         docks = [shapely.Point(each.middle).buffer(each.radius, quad_segs=2) for each in self._systems.closed()]
         avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
-        shape = self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided, plan.needed)
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
+        here, tick = shapely.Point(now.here.numbers[:2]), now.tick
+        shape = yield from self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided, plan.needed)
         is_left = bool(self._voters.leavers()) and not self._voters.leave_a_quorum()
         if shape is None and plan is self._automatic and is_left:  # better than being cut off
-            shape = self._shapes.around(shapely.Point(now.here.numbers[:2]), False, excursion.closed)
-        if shape is not None and self._territories.claim(shape, due, self._waits(plan)):
-            return True
-        self._refuse(now, "other robots, their territories or walls are in the way")
-        return False
+            shape = yield from self._shapes.around(here, False, excursion.closed)
+        if shape is None or not self._territories.claim(shape, due, self._waits(plan)):
+            self._refuse(tick, "other robots, their territories or walls are in the way")
 
     def _waits(self, plan: ExcursionPlan | None) -> bool:
         """Return whether a plan is that of a drone which only waits for the others to come back."""
         return plan is not None and plan is self._automatic and plan.is_urgent and math.isfinite(plan.duration)
 
-    def _refuse(self, now: TickContext, why: str) -> None:
+    def _refuse(self, tick: int, why: str) -> None:
         self._excursion.plan = None
         self._excursion.refusal = why
-        self._retry = now.tick + round(_CLAIM_S * self._rate) * self._voters.leave_a_quorum()
+        self._retry = tick + round(_CLAIM_S * self._rate) * self._voters.leave_a_quorum()
         self._territories.release()
 
     def _await_grant(self, now: TickContext, own: Territory) -> None:
@@ -264,7 +281,7 @@ class ExcursionControl:
         if plan is None:
             territories.release()
         elif now.tick - self._since > self._config.lost_after + _CLAIM_S * self._rate:
-            self._refuse(now, "the others have not granted the territory")
+            self._refuse(now.tick, "the others have not granted the territory")
         elif now.tick - own.tick >= self._rate * (1.0 + own.robot % 4 / 4.0):
             others = [(robot, territories.table.entries.get(robot)) for robot in territories.obstacles(own.shape)]
             if any(each is None or each.stage is not ClaimStage.CLAIMED or robot < own.robot for robot, each in others):

@@ -126,8 +126,10 @@ class MotionGuidance:
         current = self._orders.current
         if current.take_change():
             current.follow_trip(self.arbiter.trip_goal())
-            self._geofence.order(current.area)
-            self.mission.reconfigure()
+            if self._geofence.order(current.area):
+                self.mission.follow_fence()
+            else:
+                self.mission.follow_task()
 
     def observe(self, now: TickContext, started: bool) -> None:
         """Update the geofence and, once the start pose has passed its check, the path planner and the systems."""
@@ -142,9 +144,10 @@ class MotionGuidance:
             self._delegation.observe(now)
         if started:
             self._planner.update(now)
+            self.mission.resume()
             self._systems.observe(now)
             if self._orders.current.follow_trip(self.arbiter.trip_goal()):  # a trip has ended or begun
-                self.mission.reconfigure()
+                self.mission.follow_task()
             if self._dead_spots is not None:
                 self._dead_spots.observe(now, self._systems.intents())
 

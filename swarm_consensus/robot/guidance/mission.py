@@ -14,6 +14,7 @@ from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situat
 from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
 from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
 from swarm_consensus.motion.behaviours.loading import topic_of
+from swarm_consensus.motion.planning.budget import resume
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.robot.active_orders import ActiveOrders
@@ -31,6 +32,7 @@ from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import PluginError
+from swarm_consensus.utilities.work import Work
 
 LEVEL: Final = 0.3  # m, within which an ordered altitude is reached
 
@@ -54,15 +56,36 @@ class MissionSource:
         self.braking: float = 2.0 * APPROACH * config.vehicle.braking if self._dims == 3 else math.inf
         self.top_speed: float = self._speed  # m/s, for which sources plan; an external controller may be slower
         self._intent = Intent(steer=self._steer)
+        self._preparation: Work[None] | None = None  # of the map for a new geofence; the robot stands meanwhile
         self.reconfigure()
+
+    def follow_fence(self) -> None:
+        """Do `reconfigure` once the planner has the map for a new geofence. Call `resume` in each tick."""
+        self._preparation = self._planner.preparing(self._planned_task(), self._geofence.corners)
+        self.resume()
+
+    def follow_task(self) -> None:
+        """Do `reconfigure`, unless that is to come."""
+        if self._preparation is None:
+            self.reconfigure()
+
+    def resume(self) -> None:
+        if self._preparation is not None and resume(self._preparation, self._planner.budget):
+            self.reconfigure()
+
+    def _planned_task(self) -> Task:
+        task = self._orders.task
+        if self._dims == 2:
+            return task
+        task = self._at_ordered_altitude(task)
+        highest = self._geofence.band[1] - self._config.vehicle.headroom  # it may have started above an ordered ceiling
+        return dataclasses.replace(task, altitude=min(task.altitude, highest))
 
     def reconfigure(self) -> None:
         """Construct the behaviour for the task and the geofence that are in force."""
-        task, ceiling = self._orders.task, self._geofence.band[1]
-        if self._dims == 3:  # it may have started above the ordered ceiling
-            task = self._at_ordered_altitude(task)
-            task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.headroom))
-        self._planner.reconfigure(task, self._geofence.corners, ceiling)
+        task = self._planned_task()
+        self._preparation = None
+        self._planner.reconfigure(task, self._geofence.corners, self._geofence.band[1])
         self._task = task
         self.is_base: bool = task.base == self._config.index
         self._goal = None if task.goal is None else task.goal[: self._dims]
@@ -97,6 +120,8 @@ class MissionSource:
         return self._intent
 
     def _steer(self, situation: Situation) -> Override:
+        if self._preparation is not None:
+            return Override(PreferredVelocity(0.0 * situation.position, arrived=False))
         behaviour = self.behaviour
         preferred = behaviour.preferred(situation)
         law = behaviour.recorded(preferred)

@@ -8,15 +8,18 @@ from typing import Final
 import numpy as np
 import shapely
 
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
+from swarm_consensus.utilities.work import Work
 
 _GAP: Final = 0.03  # m from what the polygon must not touch, for the rounding to centimetres
 _SEAM: Final = 0.01  # m between two territories; a robot that stands at a border must still fit into its own
 _WIDE: Final = 15.0  # m, as the region of a lost drone
+_ATTEMPT: Final = 4000  # units of the planner's `Budget`, for drawing one polygon
 _PIECES: Final = 16  # of an area, to each of which a corridor is planned
 
 
@@ -46,7 +49,7 @@ class TerritoryShapes:
         home: tuple[float, float] | None = None,
         spared: shapely.Geometry | None = None,
         needed: shapely.Geometry | None = None,
-    ) -> shapely.Polygon | None:
+    ) -> Work[shapely.Polygon | None]:
         """Return a territory for an area, or None if there is none in which the robot can reach all of `needed`.
 
         If possible it includes the way to `home`, and leaves the other robots' homes and `spared` free. All are in m.
@@ -67,10 +70,15 @@ class TerritoryShapes:
         ]
         avoided, homes = shapely.union_all([taken, *pads]), [] if home is None else [shapely.Point(home)]
         best = avoided if spared is None else avoided.union(_wider(spared, self.clearance + self._leeway))
+        planners: dict[shapely.Geometry, ShortestPaths] = {}  # by the region that they avoid
         for blocked, extra in dict.fromkeys([(best, (*homes,)), (avoided, (*homes,)), (avoided, ()), (taken, ())]):
+            if blocked not in planners:
+                planners[blocked] = yield from self._planner.past(blocked, self.clearance + 3.0 * _GAP)
             for leeway in (self._leeway, 5.0 * self._leeway):  # a winding corridor needs room to lose corners
-                if (shape := self._joined(area, partly, blocked, extra, self.clearance + leeway, needed)) is not None:
+                shape = self._joined(area, partly, blocked, planners[blocked], extra, self.clearance + leeway, needed)
+                if shape is not None:
                     return shape
+                yield _ATTEMPT
         return None
 
     def _joined(
@@ -78,6 +86,7 @@ class TerritoryShapes:
         area: shapely.Geometry,
         partly: bool,
         blocked: shapely.Geometry,
+        paths: ShortestPaths,
         extra: Sequence[shapely.Point],
         width: float,
         needed: shapely.Geometry | None,
@@ -88,7 +97,7 @@ class TerritoryShapes:
             free, width = free if area.area else _wider(here, _GAP).envelope, self.clearance + 4.0 * _GAP
         if free.is_empty:
             return None
-        start, paths = self._neighbours.here.points[0][:2], self._planner.past(blocked, self.clearance + 3.0 * _GAP)
+        start = self._neighbours.here.points[0][:2]
         stops = sorted(shapely.get_parts(free).tolist(), key=here.distance)[:_PIECES]
         ends = [shapely.get_coordinates(shapely.shortest_line(each, here))[0] for each in (*stops, *extra)]
         ways = [paths.way(start, end) for end in ends if paths.leads(start, end) or not partly]

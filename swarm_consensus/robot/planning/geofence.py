@@ -56,10 +56,10 @@ class Geofence:
             if not self.within:
                 self._note_outside()
 
-    def order(self, area: Area | None) -> None:
-        """Switch to an ordered geofence."""
+    def order(self, area: Area | None) -> bool:
+        """Switch to an ordered geofence, and return whether that is a new one."""
         if area is None or area.index == self.index:
-            return
+            return False
         self.index = area.index
         self.corners = np.array(area.corners, dtype=float)
         self.corners.flags.writeable = False  # systems can read it
@@ -68,6 +68,7 @@ class Geofence:
         self.wall = None
         self.enclosure = Enclosure(self.corners)
         self._note_outside()
+        return True
 
     def _note_outside(self) -> None:
         self._free = shapely.Polygon(self.corners).buffer(-self._clearance)

@@ -36,7 +36,7 @@ from swarm_consensus.safety.clearances import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
 from swarm_consensus.safety.zones import zone_clearance
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.work import Work, at_once
+from swarm_consensus.utilities.work import Work
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap
@@ -279,8 +279,10 @@ class PathPlanner:
         self.reconfigure(task, fence, ceiling)
 
     def _preparing(self, dead: Sequence[Prism]) -> Work[None]:
-        """Build the map at the robot's altitude with all closed areas and these lost robots."""
-        task, ordered, _ = self._settings
+        return self.preparing(self._settings[0], self._settings[1], dead)
+
+    def preparing(self, task: Task, ordered: Array, dead: Sequence[Prism] = ()) -> Work[None]:
+        """Build the map for a task and a fence, with all closed areas and these lost robots, for a later use."""
         (fence, closed), altitude = self._changes(ordered), _altitude(self._config, task)
         lasting, added = [
             [wall.polygon for wall in blocking_walls(some, altitude, self.clearance)]
@@ -295,11 +297,17 @@ class PathPlanner:
     def _as_wall(self, region: shapely.Geometry, clearance: float) -> shapely.Geometry:
         return region.buffer(max(clearance - self.clearance, 0.0), join_style="mitre", mitre_limit=1.2)
 
-    def past(self, region: shapely.Geometry, clearance: float) -> ShortestPaths:
+    def past(self, region: shapely.Geometry, clearance: float) -> Work[ShortestPaths]:
         """Return the paths among the known walls that also keep a clearance, m, from a region."""
-        if self._change is not None:
-            at_once(self._change)
-        return self._known if region.is_empty else self._known.past(self._as_wall(region, clearance))
+        while self._change is not None:  # not `yield from`, which would end the change if this work is dropped
+            cost = next(self._change, None)
+            if cost is None:
+                self._change = None
+            else:
+                yield cost
+        if region.is_empty:
+            return self._known
+        return (yield from self._known.adding(self._as_wall(region, clearance)))
 
     def pay_for_goal(self) -> bool:
         """Charge the search for a new goal; return False if this tick has no time for another."""

@@ -7,6 +7,7 @@ import reprlib
 import time
 import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -34,9 +35,10 @@ from swarm_consensus.run.api.arguments import external_inputs, refused_goals, ro
 from swarm_consensus.run.api.state import SwarmState, state_of
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.folder import create_folder
+from swarm_consensus.run.garbage import hold_collection
 from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.run.journal import InputJournal, Replayable, entries
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
+from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario.disks import Disks
@@ -152,7 +154,7 @@ class Simulation(Replayable):
     """A world whose robots a Python program steers, one control period at a time and through their safety filters.
 
     A notebook shows it as a map with the paths so far. The physics engine is released by `close`, at the end of a
-    ``with`` block, or when the object is deleted.
+    ``with`` block, or when the object is deleted. Until then, Python's garbage collector has higher thresholds.
 
     `copy.deepcopy` and `pickle` repeat the steps so far, which takes about as long as they took. The policy and the
     executor are copied, and not called for those steps. A copy has no window. If it does not reach the same state,
@@ -245,7 +247,10 @@ class Simulation(Replayable):
         engine, disks = make_engine(replace(options, gui=self._gui), self.scenario), Disks()
         self._journal = InputJournal()  # each call that changes the run, followed by the user's answers during it
         self._steering = Steering(self._policy, self._journal)
-        release = weakref.finalize(self, engine.world.close)
+        resources = ExitStack()
+        resources.callback(hold_collection())
+        resources.callback(engine.world.close)
+        release = weakref.finalize(self, resources.close)
         try:
             self._loop = TickLoop(engine, disks=disks, equipment=[self._steering.equipment])
             self._requests = None if self._executor is None else self._new_requests()
@@ -349,7 +354,7 @@ class Simulation(Replayable):
 
     def _tick(self, velocities: dict[int, Sequence[float]], external: Mapping[int, ExternalInput]) -> None:
         start, self._steering.velocities, self._steering.error = time.perf_counter(), velocities, None
-        with deferred_interrupts() as interrupts, infrequent_collection():
+        with deferred_interrupts() as interrupts:
             try:
                 self._journal.add(("_tick", velocities, external))
                 if self._requests is not None:

@@ -60,9 +60,14 @@ class HidingPlaces:
             self._free = shapely.union_all(seen + bodies)
             self._edge = self.centre.distance(self._free.boundary) - TOLERANCE
 
-    def cleared(self, shape: TeammateShape) -> shapely.Geometry:
-        """Return where no centre was in the middle of the sweeps, because a beam would have met that teammate."""
-        return self._cleared(self._free, shape)
+    def cleared(self, shape: TeammateShape, discs: Iterable[tuple[complex, float]]) -> shapely.Geometry:
+        """Return where no centre was in the middle of the sweeps, because a beam would have met that teammate.
+
+        The result is complete only within the `discs`, m: inflating all that was seen can take several milliseconds.
+        """
+        sides = [(centre, radius + shape.solid + self._smear) for centre, radius in discs if radius < math.inf]
+        near = shapely.union_all([shapely.box(z.real - r, z.imag - r, z.real + r, z.imag + r) for z, r in sides])
+        return self._cleared(self._free.intersection(near), shape)
 
     def _cleared(self, free: shapely.Geometry, shape: TeammateShape) -> shapely.Geometry:
         core = shape.solid - self._smear - TOLERANCE

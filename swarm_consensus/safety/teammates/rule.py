@@ -264,5 +264,5 @@ class TeammateRule:
         cleared = shapely.Polygon()
         discs = {robot: pairing.reach(robot, middle) for robot in near}
         if may_be_cleared(views, config.vehicle, thinnest, discs.values()):
-            cleared = HidingPlaces(views, config.vehicle, model.speed, self.horizon).cleared(thinnest)
+            cleared = HidingPlaces(views, config.vehicle, model.speed, self.horizon).cleared(thinnest, discs.values())
         self.visibility.compare(cleared, discs)

@@ -92,6 +92,9 @@ UNPROVEN = "(unproven)"  # author shown for a bundle without a valid commander s
 class OrderDelegate(Protocol):
     """Carries out the `DELEGATED` orders in another state machine of the same log."""
 
+    def prepare(self, order: Order) -> bool:
+        """Do this tick's share of a long check, and return whether `objection` fits into a tick now."""
+
     def objection(self, order: Order) -> str:
         """Return why the proposing robot finds an order impossible, or ''. Robots may differ in this."""
 
@@ -107,6 +110,9 @@ class OrderDelegate(Protocol):
 
 class NoDelegate:
     """Denies every delegated order. Its objection is stored, so a replay with another world file denies it too."""
+
+    def prepare(self, order: Order) -> bool:
+        return True
 
     def objection(self, order: Order) -> str:
         return f"this swarm takes no '{order.action}': its world file needs mission.behaviour: tasks"

@@ -129,6 +129,11 @@ def _delegated(data: bytes) -> Order | None:
     return body if isinstance(body, Order) and body.action in DELEGATED else None
 
 
+def _is_restraint(data: bytes) -> bool:
+    request = read_request(data)
+    return request is not None and _action(request) in RESTRAINTS
+
+
 def entry_size(request: bytes, body: Body | None) -> int:
     """Return the bytes of the log that a signed request needs. Robots drop one that exceeds ``message_bytes``."""
     return AROUND + len(request) + SPARE * (isinstance(body, Order) and body.action in ONCE)
@@ -334,9 +339,14 @@ class OrderDesk:
         if turns is not None:
             self._queued = {key: each for key, each in self._queued.items() if key[1] > numbers.get(key[0], 0)}
             turns.keep([*self._queued, *self._in_flight], tick)
-        for key in list(self._queued):
+        checking: set[bytes] = set()  # authors of an order that is being checked; a later one would make it stale
+        for key, (_, data) in list(self._queued.items()):
             has_room = sum(author == key[0] for author, _ in self._in_flight) < IN_FLIGHT
-            if has_room and self._is_ready(self._queued[key][1]) and (turns is None or turns.take(key, count, tick)):
+            if not has_room or (key[0] in checking and not _is_restraint(data)):
+                continue
+            if (order := _delegated(data)) is not None and not self.machine.delegate.prepare(order):
+                checking.add(key[0])
+            elif self._is_ready(data) and (turns is None or turns.take(key, count, tick)):
                 self._new.append(self._queued.pop(key))
                 self._in_flight[key] = tick
 

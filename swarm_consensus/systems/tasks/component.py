@@ -33,6 +33,7 @@ from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.board.history import TaskHistory
 from swarm_consensus.systems.tasks.board.keep_alive import KeepAlives
 from swarm_consensus.systems.tasks.board.kinds import kind_of
+from swarm_consensus.systems.tasks.board.preparation import Preparations
 from swarm_consensus.systems.tasks.board.signed import SignedTasks
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.interface.milestones import HELD_S
@@ -121,7 +122,9 @@ class TasksComponent(SystemComponent, SiteFollower):
         self._shown: tuple[list[TaskOutcome], tuple[TaskOutcome, ...]] = [], ()  # cache of `_outcomes`
         self._topics = TaskTopics(self, config.rate)
         if (operators := robot.components.find(OperatorsComponent)) is not None:
-            SignedTasks(operators.desk.machine, self.board, self._objection, history)
+            prepare = Preparations(robot.planner.budget).advance
+            machine = operators.desk.machine
+            SignedTasks(machine, self.board, self._objection, history, lambda task: prepare(self.validator, task))
 
     def complete(self) -> None:
         self.validator.site.workers  # noqa: B018 - a tick has no time to compute the free space

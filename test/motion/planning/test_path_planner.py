@@ -20,6 +20,7 @@ from shapely import LineString, box
 from swarm_consensus.motion.planning import visibility, visibility_graph
 from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
+from swarm_consensus.utilities.work import at_once
 
 FENCE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 U = shapely.union_all([box(1, -2, 1.5, 2), box(-1, 1.5, 1.5, 2), box(-1, -2, 1.5, -1.5)])  # open to the west
@@ -187,7 +188,7 @@ def test_added_walls_give_the_paths_of_a_new_map(
     changed = old.past(added)
     # not of all walls together: corners of two that nearly meet are rounded there by a millimetre less
     new = copy(changed)
-    new._graph = visibility_graph.VisibilityGraph(changed.free)
+    new._graph = at_once(visibility_graph.VisibilityGraph(changed.free).connecting())
     new._reset()
     for start, goal in pairwise(places):
         assert changed.distance(start, goal) == pytest.approx(new.distance(start, goal), abs=1e-9)
@@ -271,10 +272,10 @@ def test_map_with_many_holes_has_the_same_graph_when_triangulated_in_pieces(jitt
     spots = 2.0 * np.indices((7, 7)).reshape(2, -1).T + np.random.default_rng(0).uniform(-jitter, jitter, (49, 2))
     posts = shapely.union_all(shapely.box(*spots.T, *(spots + 0.5).T)).union(box(1.1, -1.0, 1.3, 9.0))
     free = free_space(posts, box(-2, -2, 15, 15), 0.2)
-    whole = visibility_graph.VisibilityGraph(free)
+    whole = at_once(visibility_graph.VisibilityGraph(free).connecting())
     with patch.object(visibility, "_HOLES", 4):
         assert len(visibility._faces(free)) > 9
-        pieces = visibility_graph.VisibilityGraph(free)
+        pieces = at_once(visibility_graph.VisibilityGraph(free).connecting())
     np.testing.assert_array_equal(pieces.links, whole.links)
 
 

@@ -42,7 +42,7 @@ unheard rovers give each other no berth:
   origin: docs/specification/design.md
 unheard rovers do not back out:
   file: robot/guidance/backing_out.py
-  old: self.goal = self._lay_by(here, nearest, paths)
+  old: self.goal = next((place for point, place in tried if _is_open(paths, point, place)), None)
   new: self.goal = None
   origin: docs/specification/design.md
 robots do not follow their planned course:

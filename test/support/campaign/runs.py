@@ -11,7 +11,8 @@ from campaign.cases import Case
 from campaign.findings import Finding, failures
 from campaign.judge import GroundTruthJudge
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
+from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.simulation.engine import Engine
 
 _CHECK_S = 3.0  # between two evaluations

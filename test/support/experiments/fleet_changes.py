@@ -24,7 +24,8 @@ from swarm_consensus.robot.admission.membership import UnheardRobots
 from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.experiment import make_engine
-from swarm_consensus.run.memory import TickLoop, infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
+from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.ledger import Ledger, Stage
 from swarm_consensus.scenario import Partition, Scenario

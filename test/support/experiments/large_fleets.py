@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from experiments.task_runs import boards, delivery, unrecorded
-from swarm_consensus.run.memory import infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.systems.shared_log.status import LogStatus
 
 CART = {"kind": "rover", "like": "rover", "radius_m": 0.25, "speed_m_s": 1.0, "tracking_m": 0.2}

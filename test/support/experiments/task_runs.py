@@ -11,7 +11,7 @@ from unittest.mock import patch
 import numpy as np
 
 from swarm_consensus import Simulation
-from swarm_consensus.run.memory import infrequent_collection
+from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.component import TasksComponent

@@ -209,6 +209,26 @@ def test_what_behaviours_say_goes_by_a_topic_that_a_frame_takes_with_any_fence()
         assert agent.parts.guidance.mission.topic.startswith(f"{name} ")
 
 
+def test_the_map_for_an_ordered_fence_is_made_within_the_budget_and_the_behaviour_follows_it() -> None:
+    from swarm_consensus.robot.agent import Agent
+
+    corners = np.array([[0.0, 0.0], [0.2, 0.0], [0.2, 0.2], [0.0, 0.2]])
+    posts = tuple(Prism(corners + place, 2.0) for place in np.random.default_rng(0).uniform(-4.0, 4.0, (12, 2)))
+    robot = Agent(replace(CONFIG, obstacles=posts)).parts
+    mission, budget, spent = robot.guidance.mission, robot.planner.budget, []
+    before = mission.behaviour
+    assert robot.geofence.order(Area(7, [(-4.0, -4.0), (4.0, -4.0), (4.0, 3.0), (0.0, 0.0), (-4.0, 3.0)]))
+    mission.follow_fence()
+    while mission.behaviour is before:
+        mission.follow_task()  # must not force the rest into this tick
+        spent.append(budget.spent)
+        budget.spent = 0
+        mission.resume()
+    assert spent
+    assert max(spent) < budget.limit
+    assert not robot.planner.guidance.free.contains(shapely.Point(0.0, 2.0))
+
+
 def test_ways_in_an_ordered_fence_are_those_of_a_map_made_for_it() -> None:
     wall = Prism(np.array([[-1.0, -2.0], [0.5, -2.0], [0.5, 1.0], [-1.0, 1.0]]), 2.0)
     ordered = np.array([[-4.0, -3.5], [3.5, -4.0], [4.0, 3.0], [0.0, 2.8], [-3.5, 4.0]])

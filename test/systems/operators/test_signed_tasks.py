@@ -63,6 +63,18 @@ class Member:
         return [(each.author, each.action, each.allowed, each.why) for each in rulings]
 
 
+def test_an_order_whose_check_takes_ticks_is_proposed_after_it_and_before_later_ones() -> None:
+    robot, steps = Member(None), iter([False, False])
+    SignedTasks(robot.desk.machine, robot.board, lambda _: "", prepare=lambda task: task != SEARCH or next(steps, True))
+    for number, task in enumerate((SEARCH, PARCEL), 1):
+        robot.desk.take_request(packet_of(sign(ADA, number, submission(task), SWARM)), 50)
+    sizes = []
+    for tick in (50, 51, 52):
+        robot.apply(*robot.desk.wanted(tick)[0])
+        sizes.append(len(robot.board.open))
+    assert sizes == [0, 0, 2]
+
+
 def test_a_signed_task_is_added_once_and_never_stands() -> None:
     robot = Member()
     assert robot.order(submission(PARCEL)) == Ruling(1, "ada", "task parcel", True, "")

@@ -54,7 +54,7 @@ def _first(reasons: Iterable[str]) -> str:
 class SignedTasks:
     """Makes itself the `OrderDelegate` of `commands`. `objection` returns why a task is impossible, or ''.
 
-    Without a `history`, it only replays a log.
+    Without a `history`, it only replays a log. `prepare` is as in `OrderDelegate`, for one task.
     """
 
     def __init__(
@@ -63,14 +63,19 @@ class SignedTasks:
         board: TaskBoard,
         objection: Callable[[StoredTask], str],
         history: TaskHistory | None = None,
+        prepare: Callable[[StoredTask], bool] = lambda _: True,
     ) -> None:
         self._history = history
         self._commands = commands
         self._board = board
         self._objection = objection
+        self._prepare = prepare
         self._is_ordered = False  # an order is being carried out, and its ruling will be journalled
         commands.delegate = self
         board.on_change = self._journal
+
+    def prepare(self, order: Order) -> bool:
+        return order.action != "task" or all(map(self._prepare, read_tasks(order.data)))
 
     def objection(self, order: Order) -> str:
         tasks, history = [] if order.action in ("cancel", "prioritise") else read_tasks(order.data), self._history

@@ -1,0 +1,91 @@
+"""The journal of an unfinished sweep: the results of its runs so far, from which it can resume.
+
+It is a `utilities.block_file` beside the table. Its first block identifies the sweep. Each other is a run, in JSON.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Iterable
+from pathlib import Path
+
+import msgspec
+import numpy as np
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.evaluation.verdict import Verdict
+from swarm_consensus.run.sweep_figure import RunCurves
+from swarm_consensus.run.sweep_request import SweptRun
+from swarm_consensus.utilities.block_file import BlockReader, BlockWriter
+from swarm_consensus.utilities.whole_file import replacing
+
+_KIND, _VERSION = "sweep", 1
+
+
+class _StoredRun(msgspec.Struct):
+    """A `SweptRun` without its series, which have their own files."""
+
+    number: int
+    verdict: Verdict
+    own_metrics: tuple[str, ...]
+    curves: tuple[list[float], dict[str, list[float]], list[float]] | None
+
+
+def journal_of(table: Path) -> Path:
+    return table.with_name(f"{table.name}.unfinished")
+
+
+def identity_of(parts: Iterable[object]) -> bytes:
+    """Return a digest of all that determines the results of a sweep."""
+    return hashlib.sha256(repr(list(parts)).encode()).digest()
+
+
+def is_journal_of(path: Path, identity: bytes) -> bool:
+    """Return whether a file is the journal of the sweep with this identity. Raises `BlockFileError` if it is none."""
+    return path.exists() and next(iter(BlockReader(path, _KIND, _VERSION)), b"") == identity
+
+
+class SweepJournal:
+    """Continues the journal at `path`, or begins it. `earlier` are its runs, without one that was half written."""
+
+    def __init__(self, path: Path, identity: bytes) -> None:
+        blocks = list(BlockReader(path, _KIND, _VERSION))[1:] if path.exists() else []
+        try:
+            self.earlier = [_restored(msgspec.convert(json.loads(block), _StoredRun)) for block in blocks]
+        except (ValueError, msgspec.ValidationError) as error:
+            raise InputError([f"{path} is damaged: {error}; start the sweep again with another --out"]) from None
+        self._path = path
+        self._is_empty = not blocks
+        with replacing(path) as partial:
+            partial.unlink(missing_ok=True)
+            self._file = BlockWriter(partial, _KIND, _VERSION)
+            for block in (identity, *blocks):
+                self._file.append(block)
+
+    def add(self, run: SweptRun) -> None:
+        stored = _StoredRun(run.number, run.verdict, run.own_metrics, None)
+        if (curves := run.curves) is not None:
+            values = {name: each.tolist() for name, each in curves.values.items()}
+            stored.curves = curves.time.tolist(), values, curves.rate.tolist()
+        # unlike msgspec's encoders, this one keeps NaN and whole numbers of any size
+        self._file.append(json.dumps(msgspec.to_builtins(stored, enc_hook=_plain)).encode())
+        self._is_empty = False
+
+    def close(self, *, is_finished: bool) -> None:
+        """Delete the file, unless it can save work."""
+        self._file.close()
+        if is_finished or self._is_empty:
+            self._path.unlink(missing_ok=True)
+
+
+def _plain(value: object) -> object:
+    return value.tolist() if isinstance(value, np.ndarray | np.generic) else str(value)
+
+
+def _restored(stored: _StoredRun) -> SweptRun:
+    curves = None
+    if stored.curves is not None:
+        time, values, rate = stored.curves
+        curves = RunCurves(np.array(time), {name: np.array(each) for name, each in values.items()}, np.array(rate))
+    return SweptRun(stored.number, stored.verdict, stored.own_metrics, None, curves)
