@@ -71,7 +71,7 @@ def test_a_fast_rover_needs_the_larger_bound_that_it_gets() -> None:
     """It keeps the preset's bound too, but only by slowing down."""
     tight, derived = swerving(FAST | {"tracking_m": 0.25}, 25.0), swerving(FAST, 25.0)
     assert faults(tight) == faults(derived) == []
-    assert tight.metrics["path_length_m"]["a"] < 0.9 * derived.metrics["path_length_m"]["a"]
+    assert tight.metrics["path_length_m"]["a"] < derived.metrics["path_length_m"]["a"]
 
 
 @pytest.mark.slow

@@ -153,7 +153,8 @@ def takes_an_update(story: Story) -> bool:
 
 def shares_its_map(story: Story) -> bool:
     part = story.loop.agents[0].parts.systems.find(SharedMapComponent)
-    return has_set_off(story) and bool(part._replica.of(3))
+    sets_off = any(has_set_off(story.until(second)) for second in range(12, 40))  # it first explores its own corner
+    return sets_off and bool(part._replica.of(3))
 
 
 CASES: dict[str, tuple[dict[str, Any], Callable[[Story], bool] | str]] = {

@@ -57,11 +57,19 @@ def waiting_place(
     for index in costs.argsort(kind="stable")[:_TRIED].tolist():
         if costs[index] >= least:
             break
-        if guide.sees(places[index], entrance):
-            return np.asarray(places[index])
-        if costs[index] + _HIDDEN < least and guide.sees(here, places[index]):
-            best, least = places[index], costs[index] + _HIDDEN
+        cost = costs[index] + _cost_of_walls(guide, here, places[index], entrance)
+        if cost < least:
+            best, least = places[index], cost
     return best
+
+
+def _cost_of_walls(guide: PathGuide, here: Array, place: Array, entrance: Array) -> float:
+    """Return what walls add to the cost of a place, m. A robot must not drive round a rack in order to wait."""
+    if guide.sees(here, place):
+        return 0.0 if guide.sees(place, entrance) else _HIDDEN
+    if not guide.sees(place, entrance):
+        return math.inf
+    return min(guide.distance(place, here) - math.dist(place, here), _HIDDEN)  # one search serves all places
 
 
 def centre_line(corridor: ApproachCorridor) -> shapely.Geometry:

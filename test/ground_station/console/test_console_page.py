@@ -428,6 +428,7 @@ def test_an_added_robot_keeps_the_selection_and_cancels_an_order_for_all(
             await browser.click("#select-all")
             await browser.click("[data-do=land]")
             station.plan["robots"].append({"name": "four", "flies": False, "radius": 0.1})
+            station.plan["revision"] = 1
             await browser.shows(row(3), "four")
             assert not await is_visible(browser, "#prompt")
             await browser.click("[data-do=land]")
