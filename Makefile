@@ -119,7 +119,7 @@ docs: $(VENV)/.docs ## build the manual into build/site; a warning is an error
 bench: full ## all benchmark tables
 	$(BIN)/swarm bench
 
-figures: $(EXTRAS) ## measure the tables of docs/benchmarks.md again (over a day; resumable; DATA has the data sets)
+figures: $(EXTRAS) ## measure the tables of docs/benchmarks.md again (up to eight hours; resumable; DATA has the data sets)
 	$(BIN)/python bench/measure.py $(if $(DATA),--data $(DATA))
 
 mutants: $(EXTRAS) ## run the tests of CI against each mutant of test/mutants

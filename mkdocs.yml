@@ -116,6 +116,11 @@ nav:
   - Specification:
       - specification/index.md
       - specification/guarantees.md
+      - specification/connectivity.md
+      - specification/collisions.md
+      - specification/flight-safety.md
+      - specification/unmapped-obstacles.md
+      - specification/membership.md
       - specification/design.md
       - specification/order-to-wheels.md
       - specification/laws.md

@@ -6,7 +6,7 @@
 
 Each result is stored when its benchmark ends, also if it has missed a target. A benchmark that is interrupted starts
 again. One that lacks its data set or a program keeps its earlier result. The exit status is 1 if a benchmark has missed
-a target or was not measured. Timings need an idle machine, and all results together take more than a day.
+a target or was not measured. Timings need an idle machine, and all results together take up to eight hours.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 from stored import BENCH, TABLE_FILE, Result, read_results, write_result
@@ -76,12 +77,21 @@ def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
     with tempfile.TemporaryDirectory() as scratch:
         table = Path(scratch, "table.json")
         variables = os.environ | {TABLE_FILE: str(table)}
+        began = time.monotonic()
         done = subprocess.run([sys.executable, str(BENCH / program), *arguments], cwd=ROOT, env=variables, check=False)
         rows = json.loads(table.read_text(encoding="utf-8")) if table.exists() else []
     if not rows:
         return None, 1
     changed = not (was_clean and is_checked_out(commit))
-    result = Result(command=command, commit=commit, changed=changed, build=build(), processor=processor(), rows=rows)
+    result = Result(
+        command=command,
+        commit=commit,
+        changed=changed,
+        build=build(),
+        processor=processor(),
+        seconds=round(time.monotonic() - began),
+        rows=rows,
+    )
     return result, done.returncode
 
 

@@ -26,6 +26,7 @@ class Result(msgspec.Struct, kw_only=True, forbid_unknown_fields=True):
     published_with: str | None = None  # if `commit` is unknown: the release that had the figures, and its commit
     build: str | None  # "default", "full" or "source"
     processor: str | None
+    seconds: int | None = None  # of wall time that the measurement took
     rows: list[dict[str, str]]  # cells by column heading
 
     @property

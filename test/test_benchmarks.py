@@ -200,6 +200,18 @@ def test_benchmark_that_measures_nothing_keeps_its_result(checkout: Path, argume
 
 
 @pytest.mark.slow
+def test_headlines_quote_the_results_and_state_a_common_provenance_once(checkout: Path) -> None:
+    page, texts = checkout / "docs" / "benchmarks.md", checkout / "bench" / "results" / "headlines.yaml"
+    page.write_text("<!--result:headlines-->\n<!--end-->\n<!--result:count other-->\n<!--end-->\n")
+    texts.write_text('Counting: "{count[0][Failed]} of {other[0][Runs]}"')
+    assert run_tool(checkout, "measure", "other", "--command", "timing/count.py 7").returncode == 0
+    assert "Counting | 0 of 7\n\nAll tables: commit `" in page.read_text()
+    assert "`timing/count.py 1200` | 1,200 | 0\n`timing/count.py 7` | 7 | 0\n" in page.read_text()
+    texts.write_text('Counting: "{count[1][Failed]}"')
+    assert "'Counting' quotes a cell that no result has" in run_tool(checkout, "tables").stderr
+
+
+@pytest.mark.slow
 def test_check_finds_an_edited_figure_and_a_missing_program(checkout: Path) -> None:
     page = checkout / "docs" / "benchmarks.md"
     page.write_text(page.read_text().replace("1,200", "1,300"))

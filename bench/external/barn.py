@@ -102,7 +102,7 @@ def driven(world: World, physics: Physics, braking: float) -> Result:
             here = simulation.step().positions[0, :2]
             time += simulation.period if time or math.dist(here, START) >= 0.1 else 0.0
             gap = min(gap, np.linalg.norm(world.cylinders - here, axis=1).min() - CYLINDER - VEHICLE["radius_m"])
-            if time:  # the bound B of assumption A1' in docs/specification/guarantees.md
+            if time:  # the bound B of assumption A1' in docs/specification/collisions.md
                 chosen = agent.parts.shield.filter.margin.bound
                 bound = max(chosen, chosen + (bound - chosen) * decay)
                 ends = np.array([agent.parts.shield.tail, agent.parts.shield.setpoint])[:, :2]

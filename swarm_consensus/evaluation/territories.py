@@ -1,4 +1,4 @@
-"""Evaluates robots that leave radio range by agreement (S14 in docs/specification/guarantees.md).
+"""Evaluates robots that leave radio range by agreement (S14 in docs/specification/membership.md).
 
 The robots' statuses say which territories are held. Everything else is measured on the ground truth.
 """

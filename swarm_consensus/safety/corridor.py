@@ -2,7 +2,7 @@
 
 A rover is *in* a corridor from a request or a placement there, until it has left through the entrance. Meanwhile its
 segment stays in the corridor's rectangle, and its speed is limited. `BodyRule` keeps its body from everything but the
-station. See "Approach corridors" in docs/specification/guarantees.md.
+station. See "Approach corridors" in docs/specification/collisions.md.
 """
 
 from __future__ import annotations

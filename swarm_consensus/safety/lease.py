@@ -1,7 +1,7 @@
 """The motion lease: a robot moves only while a quorum confirms that it is heard.
 
 The others treat a lost robot as stationary, so it must stop even if it still receives them. Each frame therefore has an
-*echo*, from which its receivers draw two conclusions. L is `lost_after`. Proof: docs/specification/guarantees.md.
+*echo*, from which its receivers draw two conclusions. L is `lost_after`. Proof: docs/specification/connectivity.md.
 
 - *Grants.* Robot k grants robot i the tick g by showing that it knows i was alive at g. Robot i moves at tick t only
   if a quorum has granted t - L or later. After a lapse it waits for L.

@@ -1,7 +1,7 @@
 """The membership ledger: which robots of the roster are on the site and count towards the quorum.
 
 Each robot keeps a copy. Copies merge by taking the newest entry for each robot, so they converge in any order.
-docs/specification/guarantees.md proves that two groups of robots with different copies never both have a quorum.
+docs/specification/membership.md proves that two groups of robots with different copies never both have a quorum.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 A robot claims a polygon. It holds it once every robot that can move knows of the claim and is outside, and no other
 claim overlaps it. It then moves inside without a motion lease. To come back it releases the territory, and stays until
-every robot that can move knows that too. No timeout frees a territory. Proof: S14 in docs/specification/guarantees.md.
+every robot that can move knows that too. No timeout frees a territory. Proof: S14 in docs/specification/membership.md.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 A slow rover tracks its setpoint more closely. In each tick it spends a share of its distance from the nearest wall on a
 tracking error bound, and keeps to the speed at which that bound holds. The rest of the distance lets it approach the
 wall. The margin follows a falling bound only as fast as an error decays, and is never below the measured error.
-docs/specification/guarantees.md has the proof.
+docs/specification/collisions.md has the proof.
 """
 
 from __future__ import annotations

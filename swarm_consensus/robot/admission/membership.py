@@ -2,7 +2,7 @@
 
 A starting robot announces itself in the `Ledger`. It is *out*, free to move, once every running robot has acknowledged
 that ledger, and these robots are a quorum. A robot acknowledges a ledger when it has stored it and has a position of
-every robot that announced itself in it. docs/specification/guarantees.md has the proof.
+every robot that announced itself in it. docs/specification/membership.md has the proof.
 """
 
 from __future__ import annotations

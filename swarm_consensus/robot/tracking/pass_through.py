@@ -1,7 +1,7 @@
 """Passes a user's velocity command through the safety filter, unchanged unless a constraint is active.
 
 Usually the vehicle tracks the setpoint. Here the setpoint tracks the vehicle's stopping point, as far as the
-constraints allow. A command passes if two conditions hold (docs/specification/guarantees.md):
+constraints allow. A command passes if two conditions hold (docs/specification/collisions.md):
 
 1. Every velocity that it gives the stopping point satisfies the constraints, for as long as the vehicle may keep it.
 2. The stopping point stays as close to the setpoint as under the tracking controller.

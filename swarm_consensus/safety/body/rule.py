@@ -7,7 +7,7 @@ command passes. The rule computes the sweep where that proof fails:
   the mapped walls, and lie on the floor that the scanners have shown to be free.
 - Something has come within the clearance. The sweep must then miss its returns.
 
-See S16 in docs/specification/guarantees.md. Points are complex numbers, m.
+See S16 in docs/specification/unmapped-obstacles.md. Points are complex numbers, m.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ walking speed and T + q the time for which the vehicle may keep a command, the l
 
     V (age + T + q + t(u)) + u (T + q) <= D - clearance,
 
-where t(u) is the time to slow from u to the contact speed. docs/specification/guarantees.md has the proof.
+where t(u) is the time to slow from u to the contact speed. docs/specification/unmapped-obstacles.md has the proof.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ Two neighbouring valid beams with the ranges a and b, at an angle g, show their 
 
 where e bounds the error of a return and w is the width of the thinnest obstacle. An obstacle that fits between the
 beams is farther than w / g, and the factor 1 - g covers one that a beam hits off its nearest point. Invalid beams are
-left out, so g grows and less is free. docs/specification/guarantees.md has the proof.
+left out, so g grows and less is free. docs/specification/unmapped-obstacles.md has the proof.
 """
 
 from __future__ import annotations
