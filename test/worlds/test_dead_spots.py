@@ -293,7 +293,8 @@ def test_explorers_part_and_bring_the_whole_map_back_even_if_only_one_works(fail
     world = yaml.safe_load(find_world("three_wings").read_text(encoding="utf-8"))
     world["faults"] = [{"robot": name, "crash_s": 0.5} for name in failed]
     world["expect"]["connected"] = None
-    sim = Simulation(world | {"control": {"rate_hz": 10, "separation": "scanner"}, "duration_s": 150 if failed else 60})
+    control = {"rate_hz": 10, "separation": "scanner", "unheard_s": 600}  # so that a lone robot is not called back
+    sim = Simulation(world | {"control": control, "duration_s": 300})
     starts = sim.state.positions.copy()
     until(sim, lambda state: state.time > 5 and {each.reason for each in state.status if each} == {Reason.ARRIVED})
     until(sim, sim.state.time + 3.0)

@@ -58,13 +58,13 @@ class Interventions(LoadHandling):
 def one_way_links(engine: Engine, seed: int) -> list[Outage]:
     """Return outages in which most do not receive one robot, and other ordered pairs fail too."""
     rng, count = Random(f"{seed} one_way_links"), len(engine.robots)
-    docks = 0 if engine.scenario.claims is None else len(engine.scenario.docks)  # they share the channel
+    others = len(engine._antennas)  # computers and devices share the channel
     outages = []
     for _ in range(rng.randint(1, 3)):
         quiet = rng.randrange(count)
         odds = [0.8 if sender == quiet else 0.2 for sender in range(count)]
         loss = np.array([[float(rng.random() < each) for _ in range(count)] for each in odds])
-        outages.append(Outage(*interval(rng), np.zeros(count + docks, dtype=int), np.pad(loss, (0, docks))))
+        outages.append(Outage(*interval(rng), np.zeros(count + others, dtype=int), np.pad(loss, (0, others))))
     return outages
 
 
