@@ -112,7 +112,8 @@ class Executors:
         x, y, heading = self._pose(index)
         for place in self._engine.site.places:
             distance = math.dist(place.at_m[:2], (x, y))
-            if place.parking or place.within_m is None or distance > _AT_PLACE_M:
+            is_meant = distance <= _AT_PLACE_M and request.place_name in (place.name, "")
+            if place.parking or place.within_m is None or not is_meant:
                 continue
             turn = 0.0 if place.heading_rad is None else abs(math.remainder(heading - place.heading_rad, math.tau))
             if distance > place.within_m + _ODOMETRY_ERROR or turn > place.within_rad + _ODOMETRY_ERROR:
