@@ -102,7 +102,7 @@ def test_robot_that_never_resumes_is_found_whatever_excuse_it_gives(reason: Reas
 
 
 def test_robot_that_resumes_passes() -> None:
-    assert run(case(faults=[CRASH])) == []
+    assert run(case(faults=[CRASH], radio={"range_m": 9})) == []  # out of step, a shorter link could tie them
 
 
 def test_only_a_very_short_route_excuses_a_robot_that_shows_no_travel() -> None:

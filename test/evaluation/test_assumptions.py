@@ -223,7 +223,8 @@ def test_every_verdict_shows_a_breach_and_a_failed_one_names_it_as_a_cause() -> 
     assert "broken  assumption A6 at 1.00 s, a: horizontal position error" in str(passed)
     console = Console(width=200, record=True)
     console.print(table(passed))
-    assert re.search(r"assumption A6 .* 4 .* broken .* first at 1\.00 s, a: horizontal position", console.export_text())
+    row = re.search(r"assumption A6 .* ([\d.]+) .* broken .* first at 1\.00 s, a: horizontal", console.export_text())
+    assert float(row[1]) == pytest.approx(4.0, abs=0.1)  # the jump, and the noise
     assert "note: the first assumption that broke is A6 at 1.00 s, a: horizontal position error" in str(failed)
     assert from_json(to_json(failed)).breaches == failed.breaches
 

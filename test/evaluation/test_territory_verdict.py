@@ -17,6 +17,7 @@ from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.evaluation.verdict import Verdict, judge
+from swarm_consensus.motion.planning.budget import PER_TICK
 from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.robot.guidance.excursions import ExcursionControl
 from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
@@ -193,8 +194,32 @@ def test_mutant_that_never_turns_back_is_overdue(monkeypatch: pytest.MonkeyPatch
     assert "a is overdue" in failures(sc.Simulation(visit({"a": [4, 0]}, 30)).run())["connected"]
 
 
+def drawing(shape, ticks=0):
+    """Return a stand-in for `TerritoryShapes.around` that needs the budget of some ticks."""
+
+    def around(*_):
+        yield from [PER_TICK] * ticks
+        return shape
+
+    return around
+
+
+@pytest.mark.slow
+def test_a_robot_stands_while_it_draws_its_territory_and_then_claims_it(monkeypatch):
+    monkeypatch.setattr(TerritoryShapes, "around", drawing(shapely.box(0.2, -1.0, 5.0, 1.0), ticks=10))
+    sim, claims = sc.Simulation(visit({"a": [4, 0]}, 12)), []
+    monkeypatch.setattr(Territories, "claim", lambda *_: claims.append(sim.state.time) or False)
+    while sim.state.status[0] is None or sim.state.status[0].reason.value != "parting":
+        sim.step()
+    began, setpoint = sim.state.time, sim.state.positions[0].copy()
+    while not claims:
+        assert sim.step().status[0].reason.value == "parting" or claims
+    assert claims[0] - began == pytest.approx(9 * sim.period)
+    assert abs(sim.state.positions[0] - setpoint).max() < 0.1
+
+
 def test_mutant_without_a_border_leaves_its_territory(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(TerritoryShapes, "around", lambda *_, **__: shapely.box(1.0, -1.0, 3.0, 1.0))
+    monkeypatch.setattr(TerritoryShapes, "around", drawing(shapely.box(1.0, -1.0, 3.0, 1.0)))
     monkeypatch.setattr(ExcursionControl, "_mind_borders", lambda *_: None)
     monkeypatch.setattr(Border, "keep", lambda *_: None)
     verdict = sc.Simulation(visit({"a": [4, 0]}, 12)).run()
@@ -202,7 +227,7 @@ def test_mutant_without_a_border_leaves_its_territory(monkeypatch: pytest.Monkey
 
 
 def test_mutant_that_skips_the_grant_takes_in_another_robot(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(TerritoryShapes, "around", lambda *_, **__: shapely.box(-1.0, -1.0, 5.0, 2.0))
+    monkeypatch.setattr(TerritoryShapes, "around", drawing(shapely.box(-1.0, -1.0, 5.0, 2.0)))
     monkeypatch.setattr(Territories, "obstacles", lambda *_: [])
     verdict = sc.Simulation(visit({"a": [4, 0]}, 9)).run()
     assert failures(verdict)["territories"].endswith("is in the territory of a")

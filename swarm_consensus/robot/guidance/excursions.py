@@ -75,7 +75,6 @@ class ExcursionControl:
         self._admission = admission
         self._intents = intents
         self._rate = config.rate
-        self._speed = config.roster[config.index].speed
         self.hold: Hold | None = None
         self.goal: Array | None = None
         self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
@@ -89,6 +88,10 @@ class ExcursionControl:
         self._partners: list[int] = []  # to which it had links when it left
         self._borders: list[object] = []  # that the planner knows
         self._drawing: tuple[Work[None], Territory | None] | None = None  # of a claim, and the entry that it replaces
+
+    @property
+    def _speed(self) -> float:
+        return self._config.roster[self._config.index].speed
 
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories

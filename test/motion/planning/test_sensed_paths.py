@@ -139,7 +139,7 @@ def test_an_old_obstacle_is_doubted_if_the_detour_is_long(length: float, looks_a
     walker.site.now += 2.0 * DOUBT  # the next trip begins out of sight of it
     assert walker.think(None, goal, 15).intersects(pallet) == looks_again
     assert not walker.think([pallet], goal, 30).intersects(pallet)
-    assert walker.site.window(14, 0, 1, 1) == OCCUPIED
+    assert OCCUPIED in walker.site.window(13, 0, 2, 1)  # its face is on the border between these cells
 
 
 class WallReport:

@@ -238,7 +238,8 @@ class TaskBoard:
             return STALE
         self.submitted += 1
         whole = Part(0, kind_of(task).extent(task))
-        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task), submitted=self.now)
+        tick = max(self.now, 1) if self.epoch else self.now  # 0 stands for an unknown time, which has no deadline
+        entry = OpenTask(self.submitted, task, [whole], self.ended, content=content_of(task), submitted=tick)
         self._list(entry)
         self.on_change(index, task.name, "submitted", None)
         self._emit("submitted", entry)

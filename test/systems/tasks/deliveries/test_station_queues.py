@@ -43,6 +43,15 @@ def test_a_robot_does_not_wait_in_a_doorway_or_in_a_zone_with_a_capacity():
     assert not 0.3 < waits_at(zones=AISLE)[0] < 3.7
 
 
+def test_a_robot_does_not_drive_round_a_rack_in_order_to_wait():
+    """The aisle between the racks has the places that are nearest in a straight line."""
+    racks = [np.array(box(3, y, 7, y + 0.6), float) for y in (1.6, 4.2)]
+    guide, here = planner_for(racks, np.array(box(0, 0, 10, 7), float), 0.4), np.array((4.5, 0.9))
+    way_out = shapely.LineString([(8.6, 3), (7.4, 1.2), (4, 1)])
+    place = waiting_place(ApproachCorridor(9.1, 3.0, 0.0, 0.5), here, way_out, 1, True, 0.86, guide, None)
+    assert guide.distance(here, place) < np.hypot(*(place - here)) + 1.5
+
+
 def test_a_robot_that_is_in_another_station_does_not_wait_there():
     here, guide = np.array((5.0, 3.4)), planner_for([], FENCE, 0.4)
     own = ApproachCorridor(5.5, 3.4, 0.0, 1.0)
