@@ -19,9 +19,10 @@ TOLD = Path(__file__).parent / "support" / "told.py"
 ASKED = """
 import numpy as np, shapely
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.utilities.work import at_once
 fence = np.array([[0.0, 0.0], [9.0, 0.0], [9.0, 9.0], [0.0, 9.0]])
 ways = ShortestPaths(shapely.box(4.0, 0.0, 5.0, 6.0), fence, 0.5)
-for each, top in ((ways, 6.0), (ways.past(shapely.box(4.0, 6.0, 5.0, 7.0)), 7.0)):
+for each, top in ((ways, 6.0), (at_once(ways.adding(shapely.box(4.0, 6.0, 5.0, 7.0))), 7.0)):
     ahead = each.waypoint(np.array([1.0, 3.0]), np.array([8.0, 3.0]))
     print(round(float(np.linalg.norm(ahead - (4.0, top))), 2))
 """

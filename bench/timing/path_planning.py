@@ -24,6 +24,7 @@ from shapely import affinity
 from swarm_consensus.motion.planning.kept_corner import WaypointCache
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.work import at_once
 
 CLEARANCE = 0.4  # m
 WALKS, STEPS = 12, 400
@@ -85,7 +86,7 @@ def measured(name: str) -> list[str]:
     goals = np.random.default_rng(1).uniform(0.0, side, (5, 2))
     goal = cpu(lambda: [ways.prepare(each) for each in goals]) / len(goals)
     dead = shapely.Point(0.4 * side, 0.5 * side).buffer(0.6, quad_segs=4)
-    death = min(cpu(lambda: ways.past(dead)) for _ in range(3))
+    death = min(cpu(lambda: at_once(ways.adding(dead))) for _ in range(3))
     anew = min(cpu(lambda: ShortestPaths(walls.union(dead), fence, CLEARANCE)) for _ in range(3))
     full, kept = walked(ways, side)
     asked = [f"{np.median(times):.0f}, {np.quantile(times, 0.99):.0f}" for times in (full, kept)]

@@ -1,6 +1,6 @@
 """Makes Python's garbage collector run less often during a simulation, which allocates many objects but few cycles.
 
-With the default thresholds it takes 5 % of the time, and pauses some steps for several control periods.
+With the default thresholds, it pauses some steps of a large fleet for several control periods.
 """
 
 from __future__ import annotations

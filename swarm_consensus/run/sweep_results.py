@@ -12,8 +12,8 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.series import save_series
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.settings import Variant
+from swarm_consensus.run.sweep_checkpoint import SweepCheckpoint, checkpoint_of, identity_of, is_checkpoint_of
 from swarm_consensus.run.sweep_figure import SweepFigure
-from swarm_consensus.run.sweep_journal import SweepJournal, identity_of, is_journal_of, journal_of
 from swarm_consensus.run.sweep_metrics import Metric, named_metrics
 from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
 from swarm_consensus.run.sweep_table import SweepTable
@@ -68,16 +68,16 @@ class SweepResults:
     def _default_table(self, world: str, resume: bool) -> Path:
         """Return the first free name, or with `resume` the last table of this sweep that is unfinished."""
         used = list(takewhile(_is_used, (Path("runs", f"{world}-sweep-{number}.csv") for number in count(1))))
-        unfinished = [path for path in used if resume and is_journal_of(journal_of(path), self._identity)]
+        unfinished = [path for path in used if resume and is_checkpoint_of(checkpoint_of(path), self._identity)]
         return unfinished[-1] if unfinished else Path("runs", f"{world}-sweep-{len(used) + 1}.csv")
 
     def _may_resume(self, table: Path, resume: bool) -> bool:
         """Return whether an unfinished sweep goes on. Raises `InputError` if anything else would be replaced."""
-        journal = journal_of(table)
-        if journal.exists():
+        checkpoint = checkpoint_of(table)
+        if checkpoint.exists() and (resume or table.exists()):  # deleting the table discards its sweep
             if not resume:
                 raise InputError([f"--out {table}: its sweep is unfinished; add --resume, or name a new file"])
-            if not is_journal_of(journal, self._identity):
+            if not is_checkpoint_of(checkpoint, self._identity):
                 other = "another world, version or seeds, or other settings, metrics or plots"
                 raise InputError([f"--resume: {table} was begun with {other}; repeat those, or name a new file"])
             return True
@@ -108,22 +108,22 @@ class SweepResults:
         with ExitStack() as files:
             table = SweepTable(path, replaces=self._resumes)
             files.callback(table.close)
-            journal = SweepJournal(journal_of(path), self._identity)
-            files.callback(lambda: journal.close(is_finished=is_finished))
-            self.resumed = len(journal.earlier)
-            new = running({(run.number, run.verdict.seed) for run in journal.earlier})
-            for run in chain(journal.earlier, (self._stored(run, journal) for run in new)):
+            checkpoint = SweepCheckpoint(checkpoint_of(path), self._identity, resumes=self._resumes)
+            files.callback(lambda: checkpoint.close(is_finished=is_finished))
+            self.resumed = len(checkpoint.earlier)
+            new = running({(run.number, run.verdict.seed) for run in checkpoint.earlier})
+            for run in chain(checkpoint.earlier, (self._stored(run, checkpoint) for run in new)):
                 table.add(run.number, run.verdict)
                 yield self._note(run)
             is_finished = True
 
-    def _stored(self, run: SweptRun, journal: SweepJournal) -> SweptRun:
+    def _stored(self, run: SweptRun, checkpoint: SweepCheckpoint) -> SweptRun:
         if self.series_folder is not None and run.series is not None:
             folder = self.series_folder / f"setting{run.number}-seed{run.verdict.seed}"
             folder.mkdir(parents=True, exist_ok=True)
             save_series(folder, run.series)
             run.verdict.metrics["series_file"] = str(folder / "series.npz")
-        journal.add(run)
+        checkpoint.add(run)
         return run
 
     def _note(self, run: SweptRun) -> tuple[int, Verdict]:
@@ -134,7 +134,7 @@ class SweepResults:
 
 
 def _is_used(table: Path) -> bool:
-    return table.exists() or _series_folder(table).exists() or journal_of(table).exists()
+    return table.exists() or _series_folder(table).exists() or checkpoint_of(table).exists()
 
 
 def _series_folder(table: Path) -> Path:

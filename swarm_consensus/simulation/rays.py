@@ -9,13 +9,13 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import Any, Final, TypeAlias
+from typing import Final, TypeAlias
 
 import numpy as np
 import shapely
 from librt.vecs import vec
 from mypy_extensions import i64
-from numpy.typing import NDArray
+from numpy.typing import ArrayLike, NDArray
 
 from swarm_consensus.utilities.arrays import Array
 
@@ -70,7 +70,7 @@ class Fan:
     Points are complex numbers, m.
     """
 
-    def __init__(self, origin: Any, first: Any, step: Any, count: Any) -> None:
+    def __init__(self, origin: ArrayLike, first: ArrayLike, step: ArrayLike, count: ArrayLike) -> None:
         self.origins: Points = np.array(origin, complex, ndmin=1)
         places: list[complex] = self.origins.tolist()
         firsts: list[float] = np.array(first, float, ndmin=1).tolist()

@@ -56,14 +56,14 @@ def test_a_killed_sweep_has_its_rows_and_resumes_to_the_same_files(runs, monkeyp
 
     monkeypatch.chdir("../killed")
     assert [(row["radio.loss"], row["seed"]) for row in rows("t.csv")] == [("0", "0"), ("0", "1"), ("0", "2")]
-    journal = Path("t.csv.unfinished")
-    journal.write_bytes(journal.read_bytes()[:-5])  # the third run was being written
+    checkpoint = Path("t.csv.unfinished")
+    checkpoint.write_bytes(checkpoint.read_bytes()[:-5])  # the third run was being written
     resumed = sweeps.sweep("pair.yaml", range(3), **OPTIONS, **files, resume=True)
     assert runs[6:] == [2, 0, 1, 2]
     assert [(each.seed, each.expectations) for each in resumed] == [(each.seed, each.expectations) for each in whole]
     assert Path("t.csv").read_text() == table
     assert Path("t.png").read_bytes() == figure
-    assert not journal.exists()
+    assert not checkpoint.exists()
 
 
 def test_only_the_same_sweep_resumes_and_only_if_asked_to(runs, monkeypatch):
@@ -78,6 +78,15 @@ def test_only_the_same_sweep_resumes_and_only_if_asked_to(runs, monkeypatch):
     with pytest.raises(InputError, match="was begun with another world"):
         sweeps.sweep("pair.yaml", range(3), **OPTIONS, out="t.csv", resume=True)
     assert (len(runs), Path("t.csv").read_text()) == (6, before)
+
+
+def test_a_sweep_starts_again_once_its_unfinished_table_is_deleted(runs, monkeypatch):
+    sweeps.sweep("pair.yaml", range(3), **OPTIONS, out="t.csv")
+    monkeypatch.chdir("../killed")
+    Path("t.csv").unlink()
+    sweeps.sweep("pair.yaml", [5], **OPTIONS, out="t.csv")
+    assert [row["seed"] for row in rows("t.csv")] == ["5", "5"]
+    assert not Path("t.csv.unfinished").exists()
 
 
 def test_the_command_finds_its_own_table_in_the_folder_runs(runs, monkeypatch, capsys):

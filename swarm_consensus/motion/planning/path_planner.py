@@ -218,15 +218,11 @@ class ShortestPaths:
         # inflate the region so that no gap remains between it and the walls
         return at_once(self._changed([closed.buffer(HAIR * wide) for wide in (10.0, 10.0 - THIN / HAIR, 9.0, 0.0)]))
 
-    def past(self, walls: shapely.Geometry) -> ShortestPaths:
+    def adding(self, walls: shapely.Geometry) -> Work[ShortestPaths]:
         """Return a planner with additional walls, updated incrementally like `without`.
 
         Paths match those of a new map to within 1 mm, the error where new and old corners nearly coincide.
         """
-        return at_once(self.adding(walls))
-
-    def adding(self, walls: shapely.Geometry) -> Work[ShortestPaths]:
-        """Return the result of `past`, in steps."""
         if self._open:
             return (yield from self._with_first(walls))
         kept = self._clearance

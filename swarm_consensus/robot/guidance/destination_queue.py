@@ -168,6 +168,7 @@ class DestinationQueue:
         way_out = shapely.MultiLineString(ways).buffer(max(swing, _THIN), quad_segs=1)
         self.place = context.reference.copy()
         has_time = ahead in self._rivals()
+        planner.pay_for_goal()  # for the ways to the waiting places
         self.place[:2] = waiting_place(
             corridor, self.place[:2], way_out, rank, has_time, apart, planner.guidance, planner.zones, config.corridors
         )

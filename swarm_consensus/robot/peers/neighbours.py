@@ -332,6 +332,6 @@ def escape_velocity(offsets: Array, least: float) -> Array | None:
 
 
 def _extended(numbers: vec[float], row: Vector, dims: int) -> vec[float]:
-    """Append the first `dims` numbers of a row. Numpy converts a `vec` thirty times as fast as a list of tuples."""
+    """Append the first `dims` numbers of a row. Numpy converts a `vec` much faster than a list of tuples."""
     numbers = append(append(numbers, row[0]), row[1])
     return append(numbers, row[2]) if dims == 3 else numbers

@@ -185,7 +185,7 @@ def test_added_walls_give_the_paths_of_a_new_map(
     with patch.object(visibility_graph, "WHOLE", whole):
         old = ShortestPaths(before, FENCE, 0.3)
     old.distance(places[0], places[1])  # the changed map reuses the edges of the old one
-    changed = old.past(added)
+    changed = at_once(old.adding(added))
     # not of all walls together: corners of two that nearly meet are rounded there by a millimetre less
     new = copy(changed)
     new._graph = at_once(visibility_graph.VisibilityGraph(changed.free).connecting())
@@ -197,13 +197,14 @@ def test_added_walls_give_the_paths_of_a_new_map(
 
 def test_walls_can_be_added_to_an_open_map() -> None:
     start, goal = np.array([0.5, 0.0]), np.array([3.0, 0.0])
-    past = ShortestPaths(shapely.Polygon(), FENCE, 0.3).past(U)
+    past = at_once(ShortestPaths(shapely.Polygon(), FENCE, 0.3).adding(U))
     assert past.distance(start, goal) == ShortestPaths(U, FENCE, 0.3).distance(start, goal) > 5.0
 
 
 def test_no_path_without_free_space() -> None:
     start, goal = np.array([0.5, 0.0]), np.array([3.0, 0.0])
-    for ways in (ShortestPaths(box(-6, -6, 6, 6), FENCE, 0.3), ShortestPaths(U, FENCE, 0.3).past(box(-6, -6, 6, 6))):
+    everything = box(-6, -6, 6, 6)
+    for ways in (ShortestPaths(everything, FENCE, 0.3), at_once(ShortestPaths(U, FENCE, 0.3).adding(everything))):
         assert not ways.leads(start, goal)
         assert ways.distance(start, goal) == math.inf
         assert ways.waypoint(start, goal) is goal

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from unittest.mock import Mock
 
 import pytest
 from desks import CONFIG
@@ -12,6 +13,7 @@ from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Saved, Snapshot, Vote
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
+from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.identity import Person, Trust
 from swarm_consensus.systems.operators.commands import MOST, read_line
@@ -23,6 +25,7 @@ from swarm_consensus.systems.shared_log.query_client import QueryClient
 from swarm_consensus.systems.shared_log.query_server import COPY_S, QueryServer
 from swarm_consensus.systems.tasks.board.board import OPEN, TaskBoard
 from swarm_consensus.systems.tasks.board.listing import board_from, describe, rows
+from swarm_consensus.systems.tasks.board.preparation import Preparations
 from swarm_consensus.systems.tasks.board.signed import OVERHEAD, SignedTasks, cancellation, submission
 from swarm_consensus.systems.tasks.model import commands as board_commands
 from swarm_consensus.systems.tasks.model.commands import TASKS, Bid, Command, Fail, Find, Submit, Update
@@ -73,6 +76,15 @@ def test_an_order_whose_check_takes_ticks_is_proposed_after_it_and_before_later_
         robot.apply(*robot.desk.wanted(tick)[0])
         sizes.append(len(robot.board.open))
     assert sizes == [0, 0, 2]
+
+
+def test_a_task_is_prepared_again_after_an_update_of_the_site() -> None:
+    def validator() -> Mock:
+        return Mock(checks_for=lambda _: Mock(preparation=lambda _: (cost for cost in (1, 1))))
+
+    advance, first, updated = Preparations(Budget(1)).advance, validator(), validator()
+    assert [advance(first, SEARCH) for _ in range(4)] == [False, False, True, True]
+    assert not advance(updated, SEARCH)
 
 
 def test_a_signed_task_is_added_once_and_never_stands() -> None:

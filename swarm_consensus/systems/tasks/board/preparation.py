@@ -17,11 +17,11 @@ class Preparations:
 
     def __init__(self, budget: Budget) -> None:
         self._budget = budget
-        self._works: dict[bytes, Work[None]] = {}  # by task; one that has ended stays ended
+        self._works: dict[tuple[TaskValidator, bytes], Work[None]] = {}  # by site and task; an ended one stays ended
 
     def advance(self, validator: TaskValidator, task: StoredTask) -> bool:
         """Return whether the task can be checked now. One that raises an error is left to that check."""
-        key = pack_task(task)
+        key = validator, pack_task(task)
         try:
             work = self._works.get(key) or validator.checks_for(task).preparation(task)
             if work is None:

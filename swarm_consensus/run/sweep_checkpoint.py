@@ -1,4 +1,4 @@
-"""The journal of an unfinished sweep: the results of its runs so far, from which it can resume.
+"""The checkpoint of an unfinished sweep: the results of its runs so far, from which it can resume.
 
 It is a `utilities.block_file` beside the table. Its first block identifies the sweep. Each other is a run, in JSON.
 """
@@ -32,7 +32,7 @@ class _StoredRun(msgspec.Struct):
     curves: tuple[list[float], dict[str, list[float]], list[float]] | None
 
 
-def journal_of(table: Path) -> Path:
+def checkpoint_of(table: Path) -> Path:
     return table.with_name(f"{table.name}.unfinished")
 
 
@@ -41,16 +41,16 @@ def identity_of(parts: Iterable[object]) -> bytes:
     return hashlib.sha256(repr(list(parts)).encode()).digest()
 
 
-def is_journal_of(path: Path, identity: bytes) -> bool:
-    """Return whether a file is the journal of the sweep with this identity. Raises `BlockFileError` if it is none."""
+def is_checkpoint_of(path: Path, identity: bytes) -> bool:
+    """Return whether a file is the checkpoint of this sweep. Raises `BlockFileError` if it is no checkpoint."""
     return path.exists() and next(iter(BlockReader(path, _KIND, _VERSION)), b"") == identity
 
 
-class SweepJournal:
-    """Continues the journal at `path`, or begins it. `earlier` are its runs, without one that was half written."""
+class SweepCheckpoint:
+    """Continues the checkpoint at `path`, or begins it. `earlier` are its runs, except a half-written one."""
 
-    def __init__(self, path: Path, identity: bytes) -> None:
-        blocks = list(BlockReader(path, _KIND, _VERSION))[1:] if path.exists() else []
+    def __init__(self, path: Path, identity: bytes, *, resumes: bool) -> None:
+        blocks = list(BlockReader(path, _KIND, _VERSION))[1:] if resumes else []
         try:
             self.earlier = [_restored(msgspec.convert(json.loads(block), _StoredRun)) for block in blocks]
         except (ValueError, msgspec.ValidationError) as error:
