@@ -29,8 +29,8 @@ from tables import write_page
 import swarm_consensus
 
 ROOT = BENCH.parent
-# The files that a measurement depends on: all but the documentation, and what benchmarks write.
-CODE = ("--", ".", ":!docs", ":!*.md", ":!bench/results", ":!test/mutants/detectors.yaml")
+# What a measurement depends on, besides its own program: the product, its build, and the experiments and their judge.
+SOURCE = ("swarm_consensus", "worlds", "config", "launch", "examples", "setup.py", "constraints", "test/support")
 DATA = "DATA/"
 
 
@@ -38,10 +38,11 @@ def git(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(["git", "-C", str(ROOT), *arguments], capture_output=True, text=True, check=False)
 
 
-def is_checked_out(commit: str) -> bool:
-    """Return whether the checkout's code is that of a commit, without edits or new files."""
-    new_files = git("ls-files", "--others", "--exclude-standard", *CODE).stdout
-    return not new_files and git("diff", "--quiet", commit, *CODE).returncode == 0
+def is_checked_out(commit: str, command: str) -> bool:
+    """Return whether the checkout has the source and the command's program of a commit, without edits or new files."""
+    paths = "--", *SOURCE, f"bench/{command.split(maxsplit=1)[0]}"
+    new_files = git("ls-files", "--others", "--exclude-standard", *paths).stdout
+    return not new_files and git("diff", "--quiet", commit, *paths).returncode == 0
 
 
 def build() -> str:
@@ -58,9 +59,9 @@ def processor() -> str:
 
 def is_current(result: Result) -> bool:
     """Return whether a result comes from this code and this build."""
-    return (
-        result.commit is not None and not result.changed and result.build == build() and is_checked_out(result.commit)
-    )
+    if result.commit is None or result.changed:
+        return False
+    return result.build == build() and is_checked_out(result.commit, result.command)
 
 
 def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
@@ -73,7 +74,7 @@ def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
                 return None, 1
             arguments[index] = str(folder.resolve())
     commit = git("rev-parse", "HEAD").stdout.strip()
-    was_clean = is_checked_out(commit)
+    was_clean = is_checked_out(commit, command)
     with tempfile.TemporaryDirectory() as scratch:
         table = Path(scratch, "table.json")
         variables = os.environ | {TABLE_FILE: str(table)}
@@ -82,7 +83,7 @@ def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
         rows = json.loads(table.read_text(encoding="utf-8")) if table.exists() else []
     if not rows:
         return None, 1
-    changed = not (was_clean and is_checked_out(commit))
+    changed = not (was_clean and is_checked_out(commit, command))
     result = Result(
         command=command,
         commit=commit,

@@ -184,6 +184,7 @@ def test_result_is_shown_with_its_provenance_and_measured_again_only_after_the_c
     assert f"1,200 | 0\n\n`timing/count.py 1200`: commit `{commit}`, default build, " in page.read_text()
     git(checkout, "add", ".")
     git(checkout, "commit", "-qm", "Store the result")
+    (checkout / "bench" / "timing" / "other.py").touch()
     assert run_tool(checkout, "measure").stdout == ""
     (checkout / "swarm_consensus" / "new.py").touch()
     assert run_tool(checkout, "measure").stdout == "== count: timing/count.py 1200\n"

@@ -6,7 +6,7 @@ faults: NaN, wrong shapes and types, exceptions, forged messages, and writes to 
 worlds then run without the shield. Exit status 1 if a run with the shield fails, or if its robots hardly move.
 
 Seeds 280 and 742 lose a link if a system can write to the clearances of links. The tests check that both keep their
-links; the other 998 runs published with 0.4.0 were measured without that protection.
+links.
 """
 
 from __future__ import annotations

@@ -9,9 +9,6 @@ Exit status 1 if a person touches a robot above the contact speed, or could have
 
 Jackals shuttle across a hall for 40 s. The hall is open, or has two shelves and two doors of 1.6 m, all on the map. The
 command timeout is 0.5 s unless stated.
-
-Published with 0.4.0, and not stored: none of 26 attacks ends in a contact above 0.3 m/s. The mutant hits the person at
-up to 0.9 m/s.
 """
 
 from __future__ import annotations

@@ -12,10 +12,6 @@ the first three seeds were used for tuning. Where walls block the radio, four ro
 
 For ``--apart``, each map is cut to what lies within 1 m of its passages of 1 m or more, which leaves 416 of Willow
 Garage's 1,087 m². None of these starts was used for tuning.
-
-Published with 0.4.0, and not stored: every connected run ends by itself with at least 99.8 % seen, without a contact or
-a lost link. A robot sends at most 933 B/s of map data, in 5.2 kB/s of frames. With a radio of 30 m and
-``wall_loss_db: 7``, four robots take 0.9 times as long as one on the first generated floor, instead of 1.3.
 """
 
 from __future__ import annotations

@@ -8,8 +8,6 @@ as wide as the swath, under a drone within 1 m of the altitude. Without ``--swat
 surveyed.
 
 The times include the flights to the lanes, so the speed-up is lower where each drone has only a few lanes.
-
-Published with 0.4.0, and not stored: the altitude error on a lane is at most 0.45 m.
 """
 
 from __future__ import annotations

@@ -9,8 +9,6 @@ if it was outside the clearance at first, and the setpoint then comes closer tha
 *Held-out beams.* The robot gets every second beam. The table gives the share of the other returns within 2 m that lie
 in the space that it takes to be free: without memory, with its memory of the preceding scans, and after it has
 also seen the held-out beams once.
-
-Published with 0.4.0, and not stored: once the held-out beams have been seen, 0.01 to 0.34 % lie in free space.
 """
 
 from __future__ import annotations

@@ -7,9 +7,6 @@ field of view.
 
 A Jackal crosses each scene 15 times, at up to 1 m/s. The recordings are by Pellegrini et al. (ETH, 2009) and Lerner et
 al. (UCY, 2007). Times are multiples of the empty crossing.
-
-Published with 0.4.0, and not stored: with ``--silence 0.1``, a robot with `people` has 184 contacts, one of them above
-0.3 m/s, and its crossings take 1.4 to 3.3 times as long.
 """
 
 from __future__ import annotations

@@ -230,6 +230,7 @@ any picture beside a lane replaces its own: test/systems/tasks/surveys/test_reta
 any program counts as a joystick: test/worlds/test_true_bodies.py::test_only_the_takeover_input_lifts_the_stop_out_of_contact
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 anybody may update the site: test/systems/site_updates/test_updates_with_faults.py::test_robots_refuse_the_signature_of_a_commander[2]
+blocked robots take no turns to stop: test/robot/test_time_slicing.py::test_unblocked_robot_never_stops_and_an_announced_stop_is_kept
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
 corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them
@@ -408,10 +409,12 @@ unacknowledged travel is not limited: test/safety/test_shield_rules.py::test_a_r
 uncertainty does not grow with age: test/safety/test_shield_rules.py::test_uncertainty_covers_the_age_of_a_state_and_the_own_command_timeout[rover]
 uncertainty omits the command timeout: test/safety/test_shield_rules.py::test_uncertainty_covers_the_age_of_a_state_and_the_own_command_timeout[jackal]
 unheard robots are ignored: test/robot/test_membership.py::test_others_wait_for_a_robot_that_nobody_has_heard_until_it_is_declared_away
+unheard rovers do not back out: test/robot/test_backing_out.py::test_a_distant_lay_by_is_found_with_few_queries_in_each_tick
 unmapped walls have no certificate: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 unmapped walls have no fallback: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 voters change at once: test/agreement/test_settings.py::test_changing_two_voters_or_removing_the_last_is_rejected
 votes are not verified: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[silent+forges]
 wall cells are points: test/safety/test_sight_cells.py::test_no_move_brings_a_possible_link_within_its_margin_of_a_wall
 walls constrain nothing: test/safety/test_shield_rules.py::test_a_robot_stops_before_a_mapped_wall
+yield requests are not followed: test/robot/test_yield_requests.py::test_robot_yields_to_the_requester_with_the_least_remaining_distance[left0-1000000-2]
 zones ignore reported position errors: test/systems/zones/test_speed_limits.py::test_a_reported_position_error_widens_every_zone

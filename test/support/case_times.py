@@ -96,6 +96,10 @@ class Results:
         self._passed: set[str] = set()
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        if report.failed and (record := self._options.resume) is not None:  # pytest explains it only hours later
+            record.parent.mkdir(parents=True, exist_ok=True)
+            with record.with_suffix(".failures").open("a", encoding="utf-8") as file:
+                print(f"FAILED {report.nodeid}", report.longreprtext, sep="\n", file=file)
         if report.when == "call" and report.passed:
             self._passed.add(report.nodeid)
         if report.when != "teardown" or not report.passed or report.nodeid not in self._passed:
