@@ -10,33 +10,9 @@ The cases swap, passthrough, joystick, goal and lidar (gazebo_ros.py) run the re
 as odometry. They need ``ros2 launch`` and ``unshare``; goal needs nav2_msgs, and lidar EGL. In swap, the command
 $SWARM_FOLLOWER replaces the pure-pursuit follower; it gets the arguments WORLD ROBOT X Y.
 
-The figures below were published with 0.4.0, and are not stored.
-
-Each mission has ten seeds. ``localisation_m`` is twice the RMS error, so the jumps exceed it. In the one run that does
-not finish, all four are through the door, but the last has not joined the others:
-
-    Robots                       Door   RMS error              Least true clearance  Time
-    One TurtleBot 4              0.8 m  3 cm                   0.19 m                16 to 19 s
-    One Jackal                   1.1 m  3 cm                   0.27 m                7 to 10 s
-    Four TurtleBots, go_to       1.4 m  10 cm, jumps of 0.3 m  0.24 m                46 to 62 s
-    Four TurtleBots, rendezvous  1.4 m  10 cm, jumps of 0.3 m  0.23 m                75 to over 150 s
-
-In swap, four robots whose followers ignore each other trade places through one door. Nav2's follower is
-controller_server 1.3.4 with Regulated Pure Pursuit; a script replaced its planner and behaviour tree, and resent the
-path every second. With seed 0, and without contact:
-
-                                                                              TurtleBot 4   Jackal
-    Door                                                                      1.0 m         1.3 m
-    Swap with Nav2's controller                                               48 s          20 s
-    Swap with a pure-pursuit follower                                         48 s          21 s
-    Difference between cmd_vel_in and cmd_vel, steps up to 0.8 of the limits  0.00 %        0.00 %
-    Largest slowdown after a step to the speed limit, and its end             44 %, 1.7 s   30 %, 2.6 s
-    Largest delay; the period is 0.05 s                                       0.05 s        0.05 s
-    Least gap with a joystick at full speed towards a robot, a wall           0.68, 0.18 m  0.46, 0.19 m
-
-In ``--case lidar-jackal --slower 5``, an unmapped pallet blocks one lane of a hall. A person walks across two lanes at
-1.4 m/s, and then straight at a robot. With seed 0, all arrive after 30 s and stay 0.62 m from obstacles. A robot whose
-scans are cut at 1 m/s stops within 0.64 m. With ``--blind``, the robots hit the pallet, and the person at 0.98 m/s.
+In the missions, ``localisation_m`` is twice the RMS error of the localiser, so its jumps exceed it. In swap, four
+robots whose followers ignore each other trade places through one door. In lidar, an unmapped pallet blocks one lane of
+a hall, and a person walks across two lanes at 1.4 m/s, and then straight at a robot.
 """
 
 from __future__ import annotations

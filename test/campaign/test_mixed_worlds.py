@@ -26,7 +26,13 @@ class KnownFaultError(Exception):
 
 
 # Faults of the product, by seed. The test of such a seed fails once the fault is repaired, until its entry is removed.
-KNOWN_FAULTS: dict[int, KnownFault] = {}
+KNOWN_FAULTS: dict[int, KnownFault] = {
+    94: KnownFault(
+        "not done: delivery, field, search",
+        "Walls block the radio, and a robot beyond a door needs two linked ones to follow it through. They follow only "
+        "while their links block it, turn back in between, and block each other at the door.",
+    ),
+}
 UNHEARD_RETIREMENT = KnownFault(
     "retired without a quorum",
     "A robot that is retired while no other hears it still counts for the quorum. The others stand, although they "

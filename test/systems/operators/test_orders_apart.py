@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from functools import cache
 from typing import Any
 
 import numpy as np
@@ -27,7 +28,6 @@ from swarm_consensus.systems.operators.status import RulingsStatus
 A, B, C = range(3)
 RATE = 10
 AWAY_S = 16  # by then a single leaver is out of range
-ALONE_S = 21  # and two, which first wait for c to claim a territory too
 
 
 def at(time: float, name: str, **keys: Any) -> dict[str, Any]:
@@ -74,11 +74,22 @@ class PartingSwarm:
         return [] if orders is None else [each.action for each in orders.obeyed]
 
 
+@cache
+def time_alone() -> int:
+    """Return the first whole second at which c receives neither of two leavers, which first wait for its claim."""
+    swarm = PartingSwarm(parting_world("ab")).until(1)
+    while swarm.received[C]:
+        assert swarm.tick < 30 * RATE
+        swarm.step()
+    return math.ceil((swarm.tick - 1) / RATE)
+
+
 @pytest.mark.release
 def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_first_frame() -> None:
-    orders = at(ALONE_S, "halt", to=["a"], until_s=ALONE_S + 0.3), at(36, "resume")
-    restart = {"robot": "c", "crash_s": ALONE_S + 1, "restart_s": ALONE_S + 2}
-    swarm = PartingSwarm(parting_world("ab", *orders, faults=[restart])).until(ALONE_S + 3)
+    alone = time_alone()
+    orders = at(alone, "halt", to=["a"], until_s=alone + 0.3), at(alone + 15, "resume")
+    restart = {"robot": "c", "crash_s": alone + 1, "restart_s": alone + 2}
+    swarm = PartingSwarm(parting_world("ab", *orders, faults=[restart])).until(alone + 3)
     assert swarm.rulings == {}
     for _ in range(RATE):  # whichever frame a receives first
         swarm.step()
@@ -86,9 +97,9 @@ def test_a_halt_without_a_quorum_survives_a_restart_and_stops_its_robot_at_the_f
     swarm.until_contact()
     place = swarm.status(A).reference
     assert (swarm.status(A).reason, swarm.status(A).velocity.any()) == (Reason.HALTED, False)
-    assert np.array_equal(swarm.until(36).status(A).reference, place)
+    assert np.array_equal(swarm.until(alone + 15).status(A).reference, place)
     assert (swarm.status(A).excursion, swarm.status(C).overdue) == (ExcursionPhase.RETURNING, ())
-    assert (A, 0, ClaimStage.RELEASED) in swarm.until(40).status(C).claims
+    assert (A, 0, ClaimStage.RELEASED) in swarm.until(alone + 19).status(C).claims
 
 
 @pytest.mark.release
@@ -105,16 +116,17 @@ def test_a_halt_stops_a_robot_at_the_first_frame_although_the_membership_has_cha
 @pytest.mark.parametrize("action", ["land", "home", "disarm", "fence"])
 def test_other_orders_wait_for_a_quorum_and_for_contact(action: str) -> None:
     corners = {"polygon_m": [[-8, -4], [8, -4], [8, 4], [-8, 4]]} if action == "fence" else {}
-    swarm = PartingSwarm(parting_world("ab", at(ALONE_S, action, **corners))).until(ALONE_S + 3)
+    alone = time_alone()
+    swarm = PartingSwarm(parting_world("ab", at(alone, action, **corners))).until(alone + 3)
     assert swarm.obeyed(C) == []
     swarm.until_contact()
     swarm.until(swarm.tick / RATE + 4)  # an election, the commit, and a read of the roles
     assert swarm.obeyed(A) == swarm.obeyed(C) == [action]
     if action == "home":  # which is outside its territory
-        assert math.dist(swarm.until(42).status(B).reference[:2], STARTS["b"]) < 0.4
+        assert math.dist(swarm.until(alone + 21).status(B).reference[:2], STARTS["b"]) < 0.4
     elif action != "fence":  # it neither returns nor approaches the others
         place = swarm.status(A).reference
-        assert np.array_equal(swarm.until(38).status(A).reference, place)
+        assert np.array_equal(swarm.until(alone + 17).status(A).reference, place)
 
 
 @pytest.mark.release
