@@ -73,7 +73,8 @@ def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
                 print(f"skipped: it needs {argument}, where DATA is the folder given as --data")
                 return None, 1
             arguments[index] = str(folder.resolve())
-    commit = git("rev-parse", "HEAD").stdout.strip()
+    # not HEAD, so that the results which are committed meanwhile do not separate those of one source
+    commit = git("log", "-1", "--format=%H", "--", *SOURCE, "bench/*/*.py").stdout.strip()
     was_clean = is_checked_out(commit, command)
     with tempfile.TemporaryDirectory() as scratch:
         table = Path(scratch, "table.json")

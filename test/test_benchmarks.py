@@ -188,7 +188,7 @@ def test_result_is_shown_with_its_provenance_and_measured_again_only_after_the_c
     assert run_tool(checkout, "measure").stdout == ""
     (checkout / "swarm_consensus" / "new.py").touch()
     assert run_tool(checkout, "measure").stdout == "== count: timing/count.py 1200\n"
-    assert f"commit `{git(checkout, 'rev-parse', 'HEAD')[:8]}` with uncommitted changes" in page.read_text()
+    assert f"commit `{commit}` with uncommitted changes" in page.read_text()
 
 
 @pytest.mark.slow
