@@ -202,20 +202,39 @@ def test_drones_with_plain_gps_cross_in_at_most_twice_the_time(seed):
     assert crossing(0.5 + 2.5, sortie=PLAIN_GPS, vehicle={"localisation_m": [2.5, 0.7]}) <= 2 * perfect
 
 
-@pytest.mark.release
-def test_a_failsafe_that_ends_after_the_touchdown_is_no_contact():
-    flight = Flight(world([[0, 0]], vehicle={"like": "px4_quad"}, sortie={"autopilot": "px4"})).arm().arrive()
+def regains_gnss_at(height):
+    """Return a flight in wind, in which PX4 will end its blind descent at a height above the ground, m."""
+    sortie = {"autopilot": "px4", "wind_m_s": [2.5, 0]}
+    given = world([[0, 0]], vehicle={"like": "px4_quad"}, sortie=sortie, altitude_m=[4, 12])
+    given["robots"][0]["position_m"][2] = 7
+    flight = Flight(given).arm().arrive()
     firmware, ground = flight.firmware(0), flight.referee.positions[0, 0, 2]
     firmware.estimator.jammed = True
-    flight.until(lambda: flight.positions[0, 2] < ground + 0.01)
-    firmware.estimator.jammed = False  # PX4 regains its position before it has detected the ground
-    flight.until(lambda: firmware.truth.mode == "OFFBOARD")
-    assert firmware.armed
-    flight.order("disarm").ends()
+    recovery = firmware.traits.estimator.recovery * firmware.parameters["MPC_LAND_SPEED"]
+    flight.until(lambda: flight.positions[0, 2] < ground + height + recovery)
+    firmware.estimator.jammed = False
+    return flight
+
+
+@pytest.mark.parametrize("height", [0.4, -0.3], ids=["before the touchdown", "after it"])
+def test_a_failsafe_that_ends_too_low_to_stop_becomes_a_landing(height):
+    flight = regains_gnss_at(height)
+    flight.until(lambda: not flight.firmware(0).armed or flight.positions[0, 2] > 2.0)
+    assert flight.referee.finish() == set()
+
+
+def test_a_drone_that_a_failsafe_has_left_below_the_band_climbs_before_it_returns():
+    flight = regains_gnss_at(3.2).order("home")
+    flight.until(lambda: flight.status(0).state is LifeState.RETURNING and flight.status(0).speed < 0.5)
+    (x, y, z), bottom = flight.positions[0], flight.engine.scenario.altitude_m[0]
+    assert z < bottom
+    assert math.hypot(x, y) > 8
+    flight.until(lambda: flight.positions[0, 2] > bottom)
+    assert math.dist(flight.positions[0, :2], (x, y)) < 0.5
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", [*range(8), 341])
 def test_random_sorties_keep_the_guarantees(seed):
     assert sorties.judge(seed)[0] <= {"excused"}
 

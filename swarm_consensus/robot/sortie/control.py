@@ -412,7 +412,7 @@ class SortieControl:
 
     def goal(self, context: TickContext) -> Array:
         """Return the target of the climb or the landing, (3,) m."""
-        if self._landing is not None:
+        if self._landing is not None and not self._must_climb:
             return self._landing.goal(self.vehicle.state is not None, self._below)
         x, y, _ = context.here.numbers
         return np.array([x, y, self._climb_to])
@@ -427,4 +427,12 @@ class SortieControl:
     @property
     def is_vertical(self) -> bool:
         """Whether the goal is straight above or below."""
-        return self._landing is None or self._landing.phase is not LandingPhase.APPROACH
+        return self._landing is None or self._landing.phase is not LandingPhase.APPROACH or self._must_climb
+
+    @property
+    def _must_climb(self) -> bool:
+        """Whether a pilot or a failsafe has left the drone too low to fly to its landing spot."""
+        landing, (x, y, z), tail = self._landing, self._shield.setpoint, self._shield.tail
+        if landing is None or landing.phase is not LandingPhase.APPROACH or tail is None or self.is_forced:
+            return False
+        return self._flies and min(z, tail[2]) < self._geofence.bottom(x, y)

@@ -15,7 +15,8 @@ FAILSAFE        holds position if it still has control; never selects GUIDED or 
 PILOT           sends no commands
 ==============  ======================================================================================================
 
-A landing of ArduPilot that has lost its position is restarted through BRAKE when GNSS is back.
+A landing of ArduPilot that has lost its position is restarted through BRAKE when GNSS is back. A landing that
+ends too late for a stop above the ground, as PX4's failsafe may when GNSS is back, is resumed.
 
 After a flight or a cancelled order, the motors start only once the order has changed to ``disarmed`` and back.
 """
@@ -30,7 +31,7 @@ from typing import Any
 import shapely
 
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.terrain import Terrain, ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
@@ -147,6 +148,7 @@ class Pilot:
             return
         telemetry = self.heard
         armed, restarts = telemetry.armed, telemetry.restarts
+        was_landing = telemetry.autopilot is not None and telemetry.mode in telemetry.autopilot.landing
         telemetry.update(message, now)
         if telemetry.restarts != restarts:
             self._tuning = None
@@ -167,6 +169,8 @@ class Pilot:
             if self._task.terrain is not None and not telemetry.armed:  # it may stand far above its last pad
                 self._transform.update(telemetry, now, grounded=True)
         self._flown = self._flown or telemetry.airborne
+        if was_landing and telemetry.follows_setpoints and self._may_touch_down():
+            self._landing = True
         self._interlocks.take(message, telemetry, now)
         self._traffic.take(message, telemetry, now)
         self.camera.take(message, now, lambda: self._transform.receiver_altitude(telemetry))
@@ -174,6 +178,17 @@ class Pilot:
             self._fence.take(message, now)
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":
             self._tuning.take_parameter(message.param_id, message.param_value, message.param_type)
+
+    def _may_touch_down(self) -> bool:
+        """Return whether the vehicle may be on the ground once it has stopped. It might have tipped over then."""
+        telemetry, motion, model = self.heard, self.heard.motion, self._task.model
+        if motion is None or telemetry.autopilot is None or not telemetry.airborne:
+            return False
+        if (seen := self._transform.see(telemetry, telemetry.autopilot)) is None:
+            return False
+        (x, y, z), speed = seen.position, math.hypot(*motion.velocity)
+        drop = model.stopping(speed) * motion.velocity[2] / speed if speed else 0.0
+        return z - drop - model.localisation[1] - model.height < ground_at(self._task.terrain, x, y)
 
     def told(self, order: str, now: float) -> None:
         """Receive the order of the robot's node: ``armed``, ``disarming``, ``disarmed``, or '' for none."""
