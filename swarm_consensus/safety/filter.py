@@ -32,6 +32,7 @@ from swarm_consensus.safety.sensing.perception import Perception
 from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.safety.speed_limits import COMMAND
 from swarm_consensus.safety.teammates.floor import own_floor
 from swarm_consensus.safety.teammates.rule import TeammateRule
 from swarm_consensus.safety.terrain import GroundRule
@@ -216,12 +217,12 @@ class SafetyFilter:
 
     @property
     def body_speed(self) -> float:
-        """The speed limit of the body's fastest point in a corridor and among people, m/s; otherwise infinite."""
-        body, people = self.body, self.perception.people
+        """The speed that a command may give the body's fastest point in a corridor and among people, m/s; or inf."""
+        body, people, limit = self.body, self.perception.people, COMMAND * self.corridor.speed
         if people is None or body is None or body.shape.is_round:
-            return self.corridor.speed
+            return limit
         forward, yaw_rate = body.momentum.measured
-        return min(self.corridor.speed, people.corner_limit(forward, yaw_rate))
+        return min(limit, people.corner_limit(forward, yaw_rate))
 
     @property
     def excess_error(self) -> float:

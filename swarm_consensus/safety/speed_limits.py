@@ -16,7 +16,7 @@ from swarm_consensus.safety.speed_bound import SpeedBound
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 
 CRUISE: Final = 0.9  # share of a speed limit at which the setpoint moves
-COMMAND: Final = 0.95  # and that a command may have; a vehicle with lag approaches it without ever reaching it
+COMMAND: Final = 0.95  # and that a command may have; a corner overshoots while speed and yaw rate change together
 _LEAST_SHARE: Final = 0.15  # of any way, that counts as leading to a zone; noise must not switch the limit on and off
 _ANTICIPATED: Final = 0.3  # rad of a further turn, for which the setpoint allows
 

@@ -10,11 +10,13 @@ import pytest
 import yaml
 from experiments.conveyors import conveyor_world
 from experiments.docking import STATION, VEHICLES, arrival_of, dock, station_world
+from experiments.rectangles import BLIND
 from scanning_fleet import scanning
 from two_halls import OPERATED
 
 from swarm_consensus import InputError, Simulation
 from swarm_consensus.cli import main
+from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.corridor import HALF_WIDTH, SPEED
@@ -150,6 +152,21 @@ def test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyo
             assert (abs(x) <= HALF_WIDTH + 1e-6, y <= 0.02 + 1e-6) == (True, True)
         assert turn or state.positions[0, 1] > -0.03
         assert all(sim.verdict().expectations)
+
+
+def test_no_corner_exceeds_the_corridors_speed_while_a_turn_ends():
+    """This drive changes its speed sooner than its yaw rate, so a corner is briefly faster than either command."""
+    world = conveyor_world("nose first", vehicle=BLIND | {"lag_s": 0.05, "braking_m_s2": 0.5})
+    world["places"][0] |= {"controller": True, "approach_m": 2.0}
+    world["external"] = {"takeover": ["a"], "release_s": 0.5}
+    with Simulation(world, physics="kinematic") as sim:
+        until(sim, lambda: "docking controller" in sim.state.status[0].text)
+        speeds, model = [], sim._engine.robots[0].model
+        for command in ([1, 0, 0, 0.6], [1, 0, 0, 0], [1, 0, 0, -0.6], [1, 0, 0, 0]):
+            for _ in range(10):
+                sim.step(commands={"a": command})
+                speeds.append(fastest_speed(model, sim._engine.truth, 0))
+    assert 0.9 * SPEED < max(speeds) <= SPEED
 
 
 def test_a_docking_controller_drives_the_last_stretch():
