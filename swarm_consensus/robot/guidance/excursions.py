@@ -88,6 +88,7 @@ class ExcursionControl:
         self._partners: list[int] = []  # to which it had links when it left
         self._borders: list[object] = []  # that the planner knows
         self._drawing: tuple[Work[None], Territory | None] | None = None  # of a claim, and the entry that it replaces
+        self._expects_refusal = False  # the last drawing has found no territory
 
     @property
     def _speed(self) -> float:
@@ -242,7 +243,7 @@ class ExcursionControl:
         return self._shapes.clear_of_lost(inside, pad) or pad
 
     def _claim(self, now: TickContext, plan: ExcursionPlan) -> None:
-        """Begin to draw a territory. The robot stands until it is claimed; a refusal ends the plan."""
+        """Begin to draw a territory; a refusal ends the plan. The robot stands, unless it expects that refusal."""
         self._drawing = self._claiming(now, plan), self._territories.own
         self._draw()
 
@@ -250,7 +251,7 @@ class ExcursionControl:
         assert self._drawing is not None
         if advance(self._drawing[0], PER_TICK):  # a robot that stands needs little for its path
             self._drawing = None
-        if self._excursion.plan is not None:
+        if self._excursion.plan is not None and not self._expects_refusal:
             self.hold = _CLAIMING
 
     def _claiming(self, now: TickContext, plan: ExcursionPlan) -> Work[None]:
@@ -264,7 +265,11 @@ class ExcursionControl:
         is_left = bool(self._voters.leavers()) and not self._voters.leave_a_quorum()
         if shape is None and plan is self._automatic and is_left:  # better than being cut off
             shape = yield from self._shapes.around(here, False, excursion.closed)
-        if shape is None or not self._territories.claim(shape, due, self._waits(plan)):
+        has_moved_on, self._expects_refusal = self._expects_refusal, shape is None
+        if shape is not None and has_moved_on:  # it may have left this shape
+            yield PER_TICK
+            yield from self._claiming(now, plan)
+        elif shape is None or not self._territories.claim(shape, due, self._waits(plan)):
             self._refuse(tick, "other robots, their territories or walls are in the way")
 
     def _waits(self, plan: ExcursionPlan | None) -> bool:
@@ -312,7 +317,7 @@ class ExcursionControl:
             self.hold = _NO_WAY_HOME
             self._territories.release()
         elif is_down or goes_home or not own.due:
-            self._leave_for_good(now, own, home if goes_home else None, is_down)
+            self._leave_for_good(now, own, goes_home, is_down)
         elif not self._sortie.has_goal or home is not None:
             self._return_in_time(now, own, home is not None)
 
@@ -355,19 +360,17 @@ class ExcursionControl:
         is_needed = is_unheard or strands or any(each.stage is ClaimStage.CLAIMED for each in entries.values())
         return waited < self._config.max_age + (self._config.lost_after + _CLAIM_S * self._rate) * is_needed
 
-    def _leave_for_good(
-        self, now: TickContext, own: Territory, home: tuple[float, float] | None, is_down: bool
-    ) -> None:
+    def _leave_for_good(self, now: TickContext, own: Territory, goes_home: bool, is_down: bool) -> None:
         """Give up the way that is behind the robot, and at its end all but the place where it stands."""
         sortie = self._sortie
         self._excursion.plan = None
-        is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and home is None)
+        is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and not goes_home)
         if not (is_down or sortie.has_goal) and self._risks_its_way_home() and sortie.return_unless_it_can_wait():
             return
         if is_over and self._territories.release():
             return
-        if is_down or home is not None:
-            self._narrow(now, own, None if is_down else home)
+        if is_down or sortie.homeward is not None:
+            self._narrow(now, own, None if is_down else sortie.homeward)
 
     def _risks_its_way_home(self) -> bool:
         """Return whether its territory leads to its pad, and the voters for the next one may be switched off."""
@@ -378,6 +381,8 @@ class ExcursionControl:
         """Keep only the way to a goal, m, or else the place where the robot stands."""
         is_due = now.tick - own.tick >= (self._rate if goal is None else _NARROW_S * self._rate)
         if is_due and now.tick % self._rate == 0:
+            if goal is not None and self._excursion.area.distance(shapely.Point(goal)) >= _THERE:
+                goal = self._beside_lost(goal)
             shape = self._shapes.ahead(own.shape, goal)
             if shape is not None and shape.area < 0.8 * own.shape.area:
                 self._territories.narrow(shape)

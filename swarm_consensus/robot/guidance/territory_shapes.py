@@ -124,7 +124,8 @@ class TerritoryShapes:
         part = self._own_part(needed.intersection(shape.buffer(-0.5 * _GAP, join_style="mitre")))
         if part is None or goal is None:
             return part
-        passable = shapely.get_parts(self.inner(part).buffer(-2.0 * _GAP))
+        planned = max(self.clearance + _GAP, self._planner.clearance)  # m, that its paths keep from a border
+        passable = shapely.get_parts(part.buffer(-planned - _GAP, quad_segs=4))
         reached = shapely.union_all(passable[shapely.dwithin(passable, segment_of(here), self._leeway)])
         target = shapely.Point(goal)
         return part if reached.distance(target) <= self.inner(shape).distance(target) + self._leeway else None
