@@ -9,6 +9,6 @@ from campaign.runs import run
 
 @pytest.mark.slow
 @pytest.mark.release_after(1)
-@pytest.mark.parametrize("seed", range(1, 101))
+@pytest.mark.parametrize("seed", [*range(1, 101), 3258])
 def test_loads_are_handled_safely(seed: int) -> None:
     assert not run(delivery_case(seed))

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 SETTLE_S = 7.0  # after the faults: a robot that rejoins waits for lost_after_s, which is at most 5 s
 WATCH_S = 15.0  # after that, for robots to get out of each other's way
+SILENT_S = 10.0  # for which a robot may stand without a reason; it first has to notice that it is blocked
 
 
 class Script:

@@ -22,7 +22,7 @@ from campaign.draft import UnsuitableDrawError
 from campaign.findings import JAM, Finding
 from campaign.interventions import late_ticks
 from campaign.judge import TRAFFIC, with_guarantees
-from campaign.script import WATCH_S, Script
+from campaign.script import SILENT_S, WATCH_S, Script
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.messages import ExternalInput, Status, VelocityCommand
 from swarm_consensus.run.memory import run_in_memory
@@ -34,7 +34,6 @@ PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
 _HALL_PROBE_S = 16.0
 _JOYSTICK_S = 8.0
-_SILENT_S = 10.0  # for which a robot may stand without a reason; it first has to notice that it is blocked
 _LANDING_S = 45.0  # beyond `WATCH_S`, for a blind landing
 _ATTEMPTS = 200
 _NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
@@ -169,7 +168,7 @@ class Aftermath(Script):
             if finding.kind == JAM and any(limit.startswith("link") for limit in status.active):
                 return []
             if status.reason is Reason.NONE:
-                is_silent = self._explained[robot] < self.engine.time - _SILENT_S
+                is_silent = self._explained[robot] < self.engine.time - SILENT_S
                 return [Finding("silent standstill" if is_silent else JAM, finding.text)]
         return [finding]
 
