@@ -29,12 +29,11 @@ from swarm_consensus.utilities.arrays import Array
 # Seconds without progress after which a drone does the following:
 RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long at the battery reserve
 TRAFFIC_PATIENCE_S: Final = 60  # the same if drones in flight are near, and it knows that it has the charge
-_BLOCKED_S: Final = 2  # the same if it is blocked near the pad, and waiting would take it below the reserve
+_BLOCKED_S: Final = 2  # the same near the pad and a lost drone, if waiting would take it below the reserve
 SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut off, as far as the shield allows
 LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
 _SLOWEST: Final = 0.5  # m/s, at which an autopilot descends
-_HOVERING: Final = 0.3  # m/s, below which a drone stands
 NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
 _UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
 
@@ -78,7 +77,6 @@ class Landing:
         self._ground = ground
         self._top = top
         self._resting = 0  # ticks on the ground
-        self._blocked = 0  # s, for which it has stood or been held back by another robot
         self.descent = descent
         self.phase = LandingPhase.APPROACH
         self.returns = descent is Descent.HOME  # still heading for the take-off point
@@ -94,7 +92,7 @@ class Landing:
         awaits: bool = False,
         must_land: bool = False,
     ) -> None:
-        """Advance by one tick. A drone that `must_land` to keep its reserve does not wait near its spot.
+        """Advance by one tick. A drone that `must_land` to keep its reserve does not wait for a lost one near its spot.
 
         The timeouts of a return do not run while it `awaits` a territory, or has the charge to wait for its radio or
         its vehicle. `FaultTimers` bounds those two waits.
@@ -124,9 +122,8 @@ class Landing:
             is_passing = context.charge is not None and site.has_traffic(context.neighbours)
             patience = TRAFFIC_PATIENCE_S if is_passing else RETURN_PATIENCE_S
             patience = RETURN_PATIENCE_S // 2 if inputs.drained else patience
-            self._blocked = self._blocked + 1 if _is_blocked(context) else 0
-            if must_land and self._blocked >= _BLOCKED_S and site.is_near(context.reference):
-                patience = _BLOCKED_S
+            if must_land and site.is_near(context.reference) and site.passes_lost(context.neighbours, site.spot):
+                patience = _BLOCKED_S  # any other delay ends soon, as that of a turn or of traffic
             if self._config.vehicle.dims == 3 and site.stalled >= patience:
                 self.returns = False
                 site.aim(here.x, here.y)
@@ -177,9 +174,3 @@ class Landing:
         if self.phase is LandingPhase.APPROACH:
             return np.array([x, y, self._geofence.level_at(x, y, self._altitude)])
         return np.array([x, y, self._geofence.level(ground + self._top)])
-
-
-def _is_blocked(context: TickContext) -> bool:
-    """Return whether a drone stands, or another robot holds it back. One that turns or climbs may get no nearer too."""
-    stands = context.odometry is None or math.hypot(*context.odometry.velocity) < _HOVERING
-    return stands or any(limit.robot is not None for limit in context.active)
