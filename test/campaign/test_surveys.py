@@ -11,23 +11,8 @@ from two_halls import until
 from swarm_consensus import Simulation
 from swarm_consensus.robot.messages import LifeState
 
-REPAIRED = (
-    57,
-    102,
-    220,
-    257,
-    269,
-    417,
-    523,
-    1160,
-    2023,
-    2055,
-    2069,
-    2073,
-    2117,
-    2177,
-    2223,
-)  # each has shown a fault of its own
+# Each has shown a fault of its own.
+REPAIRED = (57, 102, 220, 257, 269, 417, 523, 1160, 2023, 2055, 2069, 2073, 2117, 2177, 2223, 2247)
 
 
 @pytest.mark.slow

@@ -34,6 +34,7 @@ SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below; while cut 
 LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known below or it is cut off
 LAST_RESORT_S: Final = 60  # land regardless of what is below
 _SLOWEST: Final = 0.5  # m/s, at which an autopilot descends
+_HOVERING: Final = 1.0  # m/s, highest horizontal speed of a drone that is blocked
 NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
 _UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
 
@@ -122,8 +123,7 @@ class Landing:
             is_passing = context.charge is not None and site.has_traffic(context.neighbours)
             patience = TRAFFIC_PATIENCE_S if is_passing else RETURN_PATIENCE_S
             patience = RETURN_PATIENCE_S // 2 if inputs.drained else patience
-            if must_land and site.is_near(context.reference) and site.passes_lost(context.neighbours, site.spot):
-                patience = _BLOCKED_S  # any other delay ends soon, as that of a turn or of traffic
+            patience = _BLOCKED_S if must_land and self._is_blocked(context) else patience
             if self._config.vehicle.dims == 3 and site.stalled >= patience:
                 self.returns = False
                 site.aim(here.x, here.y)
@@ -138,6 +138,12 @@ class Landing:
                 height = here.z - self._geofence.ground(here.x, here.y)
                 wait = min(wait, LANDING_PATIENCE_S + (height / _SLOWEST if is_second else 0.0))
             self.gives_up = site.stalled >= wait
+
+    def _is_blocked(self, context: TickContext) -> bool:
+        """Return whether it hovers near its spot with a lost drone in the way. A turn or traffic would end soon."""
+        site, odometry = self._site, context.odometry
+        hovers = odometry is None or math.hypot(odometry.velocity[0], odometry.velocity[1]) < _HOVERING
+        return hovers and site.is_near(context.reference) and site.passes_lost(context.neighbours, site.spot)
 
     def _next(self, context: TickContext, has_driver: bool) -> LandingPhase:
         """Return the phase of a robot that is above its spot."""
