@@ -74,7 +74,6 @@ class ExcursionControl:
         self._systems = systems
         self._admission = admission
         self._intents = intents
-        self._rate = config.rate
         self.hold: Hold | None = None
         self.goal: Array | None = None
         self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
@@ -89,6 +88,10 @@ class ExcursionControl:
         self._borders: list[object] = []  # that the planner knows
         self._drawing: tuple[Work[None], Territory | None] | None = None  # of a claim, and the entry that it replaces
         self._expects_refusal = False  # the last drawing has found no territory
+
+    @property
+    def _rate(self) -> int:
+        return self._config.rate
 
     @property
     def _speed(self) -> float:
