@@ -14,13 +14,14 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
-from swarm_consensus.motion.planning.budget import PER_TICK
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import unpack_ids
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.interface import Admission
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
+from swarm_consensus.robot.guidance.claim_drawing import CLAIM_S, ClaimDrawing
+from swarm_consensus.robot.guidance.link_drag import LinkDrag
+from swarm_consensus.robot.guidance.territory_shapes import AT_PAD, TerritoryShapes
 from swarm_consensus.robot.guidance.voters import Voters
 from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -33,14 +34,10 @@ from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.territories import Territories
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.work import Work, advance
 
-_HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory
-_CLAIM_S: Final = 4.0  # beyond `lost_after_s`, after which it withdraws a claim; also the pause before the next one
 _NARROW_S: Final = 5.0  # between two releases of the corridor behind it
 _STUCK_S: Final = 20.0  # without progress on its way back, after which it releases the territory wherever it can
 _THERE: Final = 0.15  # m
-_HOME: Final = 1.0  # m from its pad, within which a drone that is cut off lands where it should
 _NEAR: Final = 0.9  # share of a link's maximum length, at which it certainly forms
 _CLAIMING: Final = Hold(Reason.PARTING, "waiting for the others to grant its territory")
 _REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its territory")
@@ -64,45 +61,35 @@ class ExcursionControl:
         intents: Intents,
     ) -> None:
         self._config = config
+        self._rate = config.rate
+        self._speed = config.roster[config.index].speed
         self._excursion = planner.excursion
         self._territories = territories
         self._shapes = TerritoryShapes(config, neighbours, planner)
         self._voters = Voters(config, territories, neighbours)
+        self._claims = ClaimDrawing(config, territories, self._shapes, self._voters, planner.excursion, sortie, systems)
+        self._links = LinkDrag(config, sortie)
         self._planner = planner
         self._sortie = sortie
         self._orders = orders
-        self._systems = systems
         self._admission = admission
         self._intents = intents
         self.hold: Hold | None = None
         self.goal: Array | None = None
-        self._automatic: ExcursionPlan | None = None  # the last plan that nobody has requested
         self._behaviour = orders.task.behaviour  # under which the plan was made
         self._since = 0  # tick of the last change of phase
-        self._retry = 0  # tick from which it may claim again
-        self._watched: tuple[int, float, int] | None = None  # tick, distance to the goal, m, and ticks held by links
         self._way_back = ProgressWatch(_THERE)
         self._held_since = 0  # tick
         self._aside: tuple[float, float] | None = None  # m, instead of a return place that is near a lost robot
         self._partners: list[int] = []  # to which it had links when it left
         self._borders: list[object] = []  # that the planner knows
-        self._drawing: tuple[Work[None], Territory | None] | None = None  # of a claim, and the entry that it replaces
-        self._expects_refusal = False  # the last drawing has found no territory
-
-    @property
-    def _rate(self) -> int:
-        return self._config.rate
-
-    @property
-    def _speed(self) -> float:
-        return self._config.roster[self._config.index].speed
 
     def observe(self, now: TickContext) -> None:
         excursion, territories = self._excursion, self._territories
         if now.tick % max(self._rate // 2, 1) == 0 and self._config.roster[self._config.index].lands:
             self._count_voters(now)
         may_leave = excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
-        if not (territories.is_used or may_leave or self._drawing):
+        if not (territories.is_used or may_leave or self._claims.is_drawing):
             return
         self.hold = None
         self.goal = None
@@ -113,10 +100,9 @@ class ExcursionControl:
         if self._orders.task.behaviour != self._behaviour:
             self._behaviour = self._orders.task.behaviour
             excursion.plan = None
-        if self._drawing is not None and (excursion.plan is None or self._drawing[1] != own):
-            self._drawing = None
-        if self._drawing is not None:
-            self._draw()
+        self._claims.drop_if_outdated()
+        if self._claims.is_drawing:
+            self.hold = _CLAIMING if self._claims.advance() else None
         elif own is None or (own.stage is ClaimStage.RELEASED and not territories.is_pending):
             self._regroup(now, own)
         elif own.stage is ClaimStage.CLAIMED:
@@ -148,7 +134,7 @@ class ExcursionControl:
         if phase is not self._excursion.phase:
             self._excursion.phase = phase
             self._since = tick
-            self._watched = None
+            self._links.restart()
             self._way_back.restart()
             self._excursion.is_held_back = False
             self._excursion.time_left = math.inf
@@ -188,34 +174,20 @@ class ExcursionControl:
         excursion, home, task = self._excursion, self._sortie.homeward, self._orders.task
         dock = self._intents.winner.dock_target()
         goal = task.goal if dock is None else dock
-        self._watch_links(now, home or (None if goal is None else (float(goal[0]), float(goal[1]))))
-        if now.tick < self._retry or not self._territories.is_ready or self._sortie.hold() is not None:
+        aim = home or (None if goal is None else (float(goal[0]), float(goal[1])))
+        excursion.is_held_back = self._links.holds_back(now, aim, excursion.is_held_back)
+        if now.tick < self._claims.retry or not self._territories.is_ready or self._sortie.hold() is not None:
             return
         if home is not None:
             excursion.plan = None
         if excursion.plan is None:
-            excursion.plan = self._automatic = self._own_plan(now, home, task.goal if dock is None else None)
+            excursion.plan = self._claims.automatic = self._own_plan(now, home, task.goal if dock is None else None)
         if excursion.plan is None or (self._planner.is_changing and not excursion.plan.is_urgent):
             return
-        self._claim(now, excursion.plan)
+        if self._claims.begin(now, excursion.plan):
+            self.hold = _CLAIMING
         if excursion.plan is not None:
             self._enter(ExcursionPhase.CLAIMING, now.tick)
-
-    def _watch_links(self, now: TickContext, goal: tuple[float, float] | None) -> None:
-        """Note whether links leave the robot less than a third of its speed towards a goal, m."""
-        is_tied = any(limit.is_link for limit in now.active)
-        if goal is None or (self._watched is None and not is_tied):
-            self._watched = None
-            self._excursion.is_held_back = False
-            return
-        since, distance, tied = self._watched or (now.tick, self._sortie.way_to(now.reference, goal), 0)
-        self._watched = since, distance, tied + is_tied
-        if now.tick - since >= _HELD_S * self._rate:
-            left = self._sortie.way_to(now.reference, goal)
-            is_slow = distance - left < min(self._speed * _HELD_S, left) / 3.0 and left > 1.0
-            is_slow = is_slow or now.corridor is not None  # the goal of a rover that docks is the entrance behind it
-            self._excursion.is_held_back = is_slow and 4 * tied > now.tick - since
-            self._watched = (now.tick, left, 0) if tied else None
 
     def _own_plan(self, now: TickContext, home: tuple[float, float] | None, goal: Array | None) -> ExcursionPlan | None:
         excursion, sortie = self._excursion, self._sortie
@@ -225,65 +197,18 @@ class ExcursionControl:
             sortie.is_left_behind = sortie.is_left_behind or due <= now.tick
             if sortie.is_left_behind and home is None:  # from the next tick on it is homeward
                 return None
-            place = shapely.Point(now.here.numbers[:2] if home is None else self._beside_lost(home))
+            place = shapely.Point(now.here.numbers[:2] if home is None else self._shapes.beside_lost(home))
             return ExcursionPlan(place, math.inf if home else (due - now.tick) / self._rate, is_urgent=True)
-        is_far = home is not None and math.dist(now.here.numbers[:2], home) > _HOME
+        is_far = home is not None and math.dist(now.here.numbers[:2], home) > AT_PAD
         if not (excursion.is_held_back or (excursion.needs_grounded and is_far)):
             return None
         if home is not None:
-            return ExcursionPlan(shapely.Point(self._beside_lost(home)), math.inf, is_urgent=True)
+            return ExcursionPlan(shapely.Point(self._shapes.beside_lost(home)), math.inf, is_urgent=True)
         if goal is None or self._behaviour != "go_to" or not self._orders.cruises:
             return None
         way = sortie.way_to(now.reference, (float(goal[0]), float(goal[1])))
         is_near = round_trip(way, self._speed) < excursion.longest
         return ExcursionPlan(shapely.Point(goal[:2]), excursion.longest) if is_near else None
-
-    def _beside_lost(self, pad: tuple[float, float]) -> tuple[float, float]:
-        """Return a pad, m, or the nearest point to it if a lost robot closes it."""
-        if not len(self._config.fence):
-            return pad
-        inside = self._shapes.inner(shapely.Polygon(self._config.fence)).union(shapely.Point(pad).buffer(_HOME))
-        return self._shapes.clear_of_lost(inside, pad) or pad
-
-    def _claim(self, now: TickContext, plan: ExcursionPlan) -> None:
-        """Begin to draw a territory; a refusal ends the plan. The robot stands, unless it expects that refusal."""
-        self._drawing = self._claiming(now, plan), self._territories.own
-        self._draw()
-
-    def _draw(self) -> None:
-        assert self._drawing is not None
-        if advance(self._drawing[0], PER_TICK):  # a robot that stands needs little for its path
-            self._drawing = None
-        if self._excursion.plan is not None and not self._expects_refusal:
-            self.hold = _CLAIMING
-
-    def _claiming(self, now: TickContext, plan: ExcursionPlan) -> Work[None]:
-        excursion, pad = self._excursion, self._sortie.pad
-        pad = self._beside_lost(pad) if pad is not None and self._sortie.lands_if_cut_off else None
-        docks = [shapely.Point(each.middle).buffer(each.radius, quad_segs=2) for each in self._systems.closed()]
-        avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
-        due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
-        here, tick = shapely.Point(now.here.numbers[:2]), now.tick
-        shape = yield from self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided, plan.needed)
-        is_left = bool(self._voters.leavers()) and not self._voters.leave_a_quorum()
-        if shape is None and plan is self._automatic and is_left:  # better than being cut off
-            shape = yield from self._shapes.around(here, False, excursion.closed)
-        has_moved_on, self._expects_refusal = self._expects_refusal, shape is None
-        if shape is not None and has_moved_on:  # it may have left this shape
-            yield PER_TICK
-            yield from self._claiming(now, plan)
-        elif shape is None or not self._territories.claim(shape, due, self._waits(plan)):
-            self._refuse(tick, "other robots, their territories or walls are in the way")
-
-    def _waits(self, plan: ExcursionPlan | None) -> bool:
-        """Return whether a plan is that of a drone which only waits for the others to come back."""
-        return plan is not None and plan is self._automatic and plan.is_urgent and math.isfinite(plan.duration)
-
-    def _refuse(self, tick: int, why: str) -> None:
-        self._excursion.plan = None
-        self._excursion.refusal = why
-        self._retry = tick + round(_CLAIM_S * self._rate) * self._voters.leave_a_quorum()
-        self._territories.release()
 
     def _await_grant(self, now: TickContext, own: Territory) -> None:
         """Draw the claim again around robots that have come into it, and around the claims of lower indices."""
@@ -291,12 +216,12 @@ class ExcursionControl:
         self.hold = _CLAIMING
         if plan is None:
             territories.release()
-        elif now.tick - self._since > self._config.lost_after + _CLAIM_S * self._rate:
-            self._refuse(now.tick, "the others have not granted the territory")
+        elif now.tick - self._since > self._config.lost_after + CLAIM_S * self._rate:
+            self._claims.refuse(now.tick, "the others have not granted the territory")
         elif now.tick - own.tick >= self._rate * (1.0 + own.robot % 4 / 4.0):
             others = [(robot, territories.table.entries.get(robot)) for robot in territories.obstacles(own.shape)]
             if any(each is None or each.stage is not ClaimStage.CLAIMED or robot < own.robot for robot, each in others):
-                self._claim(now, plan)
+                self._claims.begin(now, plan)
 
     # With a territory
 
@@ -326,10 +251,10 @@ class ExcursionControl:
 
     def _is_obsolete(self, plan: ExcursionPlan | None) -> bool:
         """Return whether a plan that nobody has requested has lost its reason: its goal, or the lack of a quorum."""
-        if plan is None or plan is not self._automatic:
+        if plan is None or plan is not self._claims.automatic:
             return False
         if plan.is_urgent:
-            return self._waits(plan) and self._voters.leave_a_quorum()
+            return self._claims.only_waits(plan) and self._voters.leave_a_quorum()
         goal = self._orders.task.goal
         return goal is None or not plan.area.distance(shapely.Point(goal[:2])) < _THERE
 
@@ -343,11 +268,11 @@ class ExcursionControl:
 
     def _works_on(self, plan: ExcursionPlan | None) -> bool:
         """Return whether a plan is a system's request to go on with its work while the others may be switched off."""
-        return plan is not None and plan is not self._automatic and plan.is_urgent and math.isinf(plan.duration)
+        return plan is not None and plan is not self._claims.automatic and plan.is_urgent and math.isinf(plan.duration)
 
     def _waits_for_way(self, now: TickContext, home: tuple[float, float]) -> bool:
         """Return whether the territory lacks the way home, and the drone has the charge to wait for its release."""
-        reserve, place = self._config.battery_reserve, shapely.Point(self._beside_lost(home))
+        reserve, place = self._config.battery_reserve, shapely.Point(self._shapes.beside_lost(home))
         has_charge = reserve is not None and now.charge is not None and now.charge > reserve
         return has_charge and self._excursion.area.distance(place) > _THERE
 
@@ -361,7 +286,7 @@ class ExcursionControl:
         self._held_since = self._held_since if self._held_since > own.tick else now.tick + 1  # its first such frame
         is_unheard = any(known.lease.granted[robot] < self._held_since for robot in stayers)
         is_needed = is_unheard or strands or any(each.stage is ClaimStage.CLAIMED for each in entries.values())
-        return waited < self._config.max_age + (self._config.lost_after + _CLAIM_S * self._rate) * is_needed
+        return waited < self._config.max_age + (self._config.lost_after + CLAIM_S * self._rate) * is_needed
 
     def _leave_for_good(self, now: TickContext, own: Territory, goes_home: bool, is_down: bool) -> None:
         """Give up the way that is behind the robot, and at its end all but the place where it stands."""
@@ -385,7 +310,7 @@ class ExcursionControl:
         is_due = now.tick - own.tick >= (self._rate if goal is None else _NARROW_S * self._rate)
         if is_due and now.tick % self._rate == 0:
             if goal is not None and self._excursion.area.distance(shapely.Point(goal)) >= _THERE:
-                goal = self._beside_lost(goal)
+                goal = self._shapes.beside_lost(goal)
             shape = self._shapes.ahead(own.shape, goal)
             if shape is not None and shape.area < 0.8 * own.shape.area:
                 self._territories.narrow(shape)

@@ -16,6 +16,7 @@ from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
 from swarm_consensus.utilities.work import Work
 
+AT_PAD: Final = 1.0  # m from its pad, within which a drone that is cut off lands where it should
 _GAP: Final = 0.03  # m from what the polygon must not touch, for the rounding to centimetres
 _SEAM: Final = 0.01  # m between two territories; a robot that stands at a border must still fit into its own
 _WIDE: Final = 15.0  # m, as the region of a lost drone
@@ -137,6 +138,13 @@ class TerritoryShapes:
         regions = [_wider(segment_of(places.span(each).other), known.closed_radius(each) + 0.3) for each in lost]
         free = area.buffer(-0.1).difference(shapely.union_all([shapely.Polygon(), *regions]))
         return None if free.is_empty else shapely.shortest_line(free, shapely.Point(place)).coords[0]
+
+    def beside_lost(self, pad: tuple[float, float]) -> tuple[float, float]:
+        """Return a pad, m, or the nearest point to it if a lost robot closes it."""
+        if not len(self._config.fence):
+            return pad
+        inside = self.inner(shapely.Polygon(self._config.fence)).union(shapely.Point(pad).buffer(AT_PAD))
+        return self.clear_of_lost(inside, pad) or pad
 
     def _own_part(self, shape: shapely.Geometry) -> shapely.Polygon | None:
         """Return the polygon of a shape that contains the robot, reduced from inside until the radio can carry it."""
