@@ -34,6 +34,7 @@ class LoadHandling(Script):
             self.desk = TaskRequests(loop, self.executors.answer)
 
     def after_tick(self, statuses: Sequence[Status | None]) -> None:
+        super().after_tick(statuses)
         if not self.engine.scenario.tasks:
             return
         self.executors.step(statuses)

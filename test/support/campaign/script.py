@@ -11,6 +11,7 @@ from campaign.findings import Finding
 from swarm_consensus.robot.messages import ExternalInput, Status
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.overruns import Overruns
+from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 
 if TYPE_CHECKING:
@@ -42,6 +43,8 @@ class Script:
         For how long the judge keeps the records of ticks. It needs all to judge halts, links and that work resumes.
     findings
         What the script's own checks have found. The first finding ends the run.
+    explained_s
+        When each robot last gave a reason to stand, or had no power.
     """
 
     calm_s = CALM_S
@@ -55,6 +58,7 @@ class Script:
         self.engine = engine
         self.seed = case.seed
         self.findings: list[Finding] = []
+        self.explained_s = [0.0] * len(engine.robots)
 
     def begin(self, loop: TickLoop) -> None:
         """Connect to the robots, before their first tick."""
@@ -65,6 +69,9 @@ class Script:
 
     def after_tick(self, statuses: Sequence[Status | None]) -> None:
         """Act on the robots' statuses, and check them. A robot without power has None."""
+        for robot, status in enumerate(statuses):
+            if status is None or status.reason is not Reason.NONE:
+                self.explained_s[robot] = self.engine.time
 
     def is_busy(self) -> bool:
         """Return whether the run must go on, even if the judge is content."""

@@ -118,7 +118,6 @@ class Aftermath(Script):
             self.overruns = late_ticks(engine, case.seed, last + 1.0)
         self._ends_s = last + self.settle_s + WATCH_S
         self._statuses: Sequence[Status | None] = ()
-        self._explained = [0.0] * len(engine.robots)  # s, when each robot last gave a reason
         self._joystick_from = math.inf if joystick_from is None else joystick_from
         self._sticks = np.random.default_rng(case.seed).choice([-2.0, 0.0, 0.2, 2.0], (int(_JOYSTICK_S), 2))
 
@@ -133,9 +132,7 @@ class Aftermath(Script):
 
     def after_tick(self, statuses: Sequence[Status | None]) -> None:
         self._statuses = statuses
-        for robot, status in enumerate(statuses):
-            if status is None or status.reason is not Reason.NONE:
-                self._explained[robot] = self.engine.time
+        super().after_tick(statuses)
 
     def is_busy(self) -> bool:
         """A drone that is in the air and does not follow its mission may yet land on another robot."""
@@ -168,7 +165,7 @@ class Aftermath(Script):
             if finding.kind == JAM and any(limit.startswith("link") for limit in status.active):
                 return []
             if status.reason is Reason.NONE:
-                is_silent = self._explained[robot] < self.engine.time - SILENT_S
+                is_silent = self.explained_s[robot] < self.engine.time - SILENT_S
                 return [Finding("silent standstill" if is_silent else JAM, finding.text)]
         return [finding]
 

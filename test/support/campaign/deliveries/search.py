@@ -15,7 +15,6 @@ from campaign.loads import LoadHandling
 from campaign.script import SILENT_S
 from swarm_consensus import InputError
 from swarm_consensus.robot.messages import ExternalInput, Status
-from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 
@@ -44,7 +43,6 @@ class Operator(LoadHandling):
         self._helped: dict[str, float] = {}  # by robot: when, s
         self._next_round = CALM_S
         self._open: list[str] = []  # what was left to do at the operator's last look
-        self._stood = [0.0] * len(self._names)  # s, when each robot last gave a reason to stand
         self.executors.failing = self._rng.choice([0.0, 0.15, 0.4])
         self.executors.broken = set(self._rng.sample(self._names, self._rng.choice([0, 0, 1])))
 
@@ -54,9 +52,6 @@ class Operator(LoadHandling):
 
     def after_tick(self, statuses: Sequence[Status | None]) -> None:
         super().after_tick(statuses)
-        for robot, status in enumerate(statuses):
-            if status is None or status.reason is not Reason.NONE:
-                self._stood[robot] = self.engine.time
         if self.engine.time < CALM_S:
             self._interfere()
         elif self.engine.time >= self._next_round:
@@ -70,7 +65,7 @@ class Operator(LoadHandling):
     def is_over(self) -> bool:
         """A robot that has only just set off is watched until it must have moved."""
         now = self.engine.time
-        sets_off = not self._open and any(0.0 < now - each < SILENT_S for each in self._stood)
+        sets_off = not self._open and any(0.0 < now - each < SILENT_S for each in self.explained_s)
         return self.seed % FINISHED != 0 and now >= CALM_S + _AFTER_S and not sets_off
 
     def remaining(self, pending: list[Finding]) -> list[Finding]:
