@@ -139,7 +139,7 @@ def test_preflight_learns_of_a_conflicting_parameter():
     run.agent.node.servers.parameters["docking_server"]["controller.v_linear_max"] = 0.5
     run.until(lambda: run.action, 10.0)
     (problem,) = run.agent.client.problems()
-    assert problem.startswith("Nav2's docking_server: controller.v_linear_max is 0.5, must be at most 0.3")
+    assert problem.startswith("Nav2's docking_server: controller.v_linear_max is 0.5, must be at most 0.285")
 
 
 def test_the_option_is_refused_without_nav2_msgs_or_with_an_old_one(monkeypatch):

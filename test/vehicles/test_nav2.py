@@ -58,7 +58,7 @@ def test_nav2s_default_parameters_and_those_of_unused_plugins_do_not_conflict(co
         (0, "general_goal_checker.xy_goal_tolerance", 1.0, "must be at most 0.5"),
         (0, "progress_checker.movement_time_allowance", 2.0, "must be at least 4"),  # 0.5 m at 0.27 m/s, and a turn
         (0, "speed_limit_topic", "limits", "must be 'speed_limit'"),
-        (1, "controller.v_linear_max", 0.5, "must be at most 0.3"),
+        (1, "controller.v_linear_max", 0.3, "must be at most 0.285"),
         (1, "simple_charging_dock.docking_threshold", 0.3, "must be at most 0.12"),
         (1, "simple_charging_dock.staging_x_offset", -1.5, "lengthen its approach_m"),
         (1, "dock_backwards", True, "the place west_1 has backwards: false"),

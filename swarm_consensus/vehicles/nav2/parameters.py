@@ -11,7 +11,7 @@ from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.delegation import COMMAND_S, HANDOVER
 from swarm_consensus.robot.guidance.docking import docked_within
 from swarm_consensus.safety.corridor import MOUTH, SPEED
-from swarm_consensus.safety.speed_limits import CRUISE
+from swarm_consensus.safety.speed_limits import COMMAND, CRUISE
 
 Nav2Parameters: TypeAlias = Mapping[str, Any]
 CONTROLLER, DOCKING = "controller_server", "docking_server"
@@ -94,7 +94,9 @@ def _docking_problems(config: AgentConfig, parameters: Nav2Parameters, places: l
     corridors = {each.name: each.corridor for each in places if each.corridor is not None}
     if not corridors:
         return
-    yield from _above(parameters, "controller.", ("v_linear_max",), SPEED, "the limit in an approach corridor")
+    yield from _above(
+        parameters, "controller.", ("v_linear_max",), COMMAND * SPEED, "the limit in an approach corridor"
+    )
     within = min(docked_within(config, each) for each in places)
     yield from _above(parameters, "", ("docking_threshold",), within, "or the robot does not count as docked")
     shortest = min(corridors, key=lambda name: corridors[name].length)
