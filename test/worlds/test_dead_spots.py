@@ -180,6 +180,16 @@ def test_a_robot_that_restarts_in_a_dead_spot_stands_until_its_states_have_expir
     until(sim, lambda state: state.positions[0, 0] < -6.0)
 
 
+@pytest.mark.release
+def test_a_robot_that_restarts_beside_a_teammate_in_a_dead_spot_still_returns_to_its_first_contact():
+    faults = [{"robot": "r0", "crash_s": 20, "restart_s": 20.5}, {"robot": "r1", "crash_s": 30}]
+    starts, control = [[-8, 0], [-8, 2.5], [-8, -2.5]], {"starts": "anywhere", "unheard_s": 30}
+    sim = Simulation(scanning(starts, [[0, 0], [0, 2.5]], control, radio={"range_m": 4}, faults=faults))
+    until(sim, 30.0)
+    assert sim.state.positions[0, 0] > -1.0
+    until(sim, lambda state: state.positions[0, 0] < -4.0)
+
+
 @pytest.mark.parametrize(("deaf", "stands"), [((), (2.0, 7.0)), (("r2",), (10.0, 12.0))])
 def test_a_robot_that_restarts_goes_on_once_all_teammates_have_its_new_position(deaf, stands):
     """It stands at least until the commands of a teammate have ended, which takes 2 s."""

@@ -15,11 +15,12 @@ from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
+from swarm_consensus.robot.sortie.local_orders import LocalOrders
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.teammates.hiding_places import HidingPlace
 from swarm_consensus.safety.teammates.rule import TeammateRule
-from swarm_consensus.utilities.arrays import Array, Vector
+from swarm_consensus.utilities.arrays import Array, Vector, spatial
 
 _SEEKING = Hold(Reason.OUT_OF_CONTACT, "returning into radio contact")
 _BACKING = Hold(Reason.GIVING_WAY, "making way for a robot that it cannot hear")
@@ -61,6 +62,7 @@ class DeadSpotPilot:
         progress: ProgressMonitor,
         planner: PathPlanner,
         mission: MissionSource,
+        record: LocalOrders,
     ) -> None:
         self._lay_by = _Diversion(Source.LAY_BY, _BACKING, mission)
         self._return = _Diversion(Source.DEAD_SPOT, _SEEKING, mission)  # to where it expects contact
@@ -69,8 +71,9 @@ class DeadSpotPilot:
         self._rule = rule
         self._progress = progress
         self._planner = planner
-        home = config.roster[config.index].home
-        self._home = None if home is None else np.array(home)  # m; without a start, where it first was in contact
+        self._record = record
+        home = config.roster[config.index].home or record.first_contact
+        self._home = None if home is None else np.array(home)  # m
         self._passing = 2.0 * config.vehicle.radius + _BERTH  # m between the centres
         self._backing = BackingOut(self._passing, config.period)
         self._turn = 0.0  # rad
@@ -80,6 +83,7 @@ class DeadSpotPilot:
         contact = self._rule.contact
         if contact.is_in_contact and self._home is None:
             self._home = context.reference
+            self._record.note_contact(spatial(context.reference))  # after a restart it might only meet a passer-by
         is_cut_off = not contact.is_in_contact or self._is_beyond_coverage(context)
         if not is_cut_off or not (contact.must_return or any(each.awaits_log for each in intents)):
             self._return.goal = None

@@ -106,7 +106,9 @@ class MotionGuidance:
         intents.add(mission)
         self._dead_spots: DeadSpotPilot | None = None
         if shield.filter.teammates is not None:
-            self._dead_spots = DeadSpotPilot(config, shield.filter.teammates, self.progress, planner, mission)
+            self._dead_spots = DeadSpotPilot(
+                config, shield.filter.teammates, self.progress, planner, mission, sortie.orders
+            )
             for source in self._dead_spots.sources:
                 intents.add(source)
         self._pass_through = PassThrough(config, tracking.body.traits)

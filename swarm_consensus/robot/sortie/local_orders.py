@@ -30,6 +30,7 @@ class LocalRecord(msgspec.Struct, omit_defaults=True):
     flown: bool = False  # the take-off that ``armed: true`` allows has happened
     pad: tuple[float, float, float] | None = None  # m, the body's centre at the take-off; None on the ground
     landed_at: int = -1  # tick
+    first_contact: tuple[float, float, float] | None = None  # m, where a robot without a start was first in contact
 
 
 def may_rejoin(disk: Disk, asked: bool) -> bool:
@@ -74,6 +75,11 @@ class LocalOrders:
     def pad(self) -> tuple[float, float, float] | None:
         """Where the flight began, m; None if the robot has been on the ground since."""
         return self._record.pad
+
+    @property
+    def first_contact(self) -> tuple[float, float, float] | None:
+        """Where the robot was first in radio contact since its last start without ``rejoin``, m."""
+        return self._record.first_contact
 
     def give(self, order: LocalOrder, tick: int) -> None:
         """Apply and store an order."""
@@ -122,6 +128,11 @@ class LocalOrders:
             record.pad = None
             record.landed_at = self._active_orders.landed_at = tick
             self._save()
+
+    def note_contact(self, place: tuple[float, float, float]) -> None:
+        """Remember the place of the first radio contact, m."""
+        self._record.first_contact = place
+        self._save()
 
     def note_checked(self) -> None:
         """Remember that the start checks have passed, so that the robot may rejoin from anywhere."""
