@@ -37,7 +37,7 @@ def main() -> int:
     parser.add_argument("runs", nargs="?", type=int, default=2000, help="number of runs (2000)")
     parser.add_argument("--first", type=int, default=0, help="first seed (0)")
     parser.add_argument("--mutants", type=int, default=300, help="at most this many runs of each mutant (300)")
-    parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
+    parser.add_argument("--jobs", type=int, default=2, help="number of processes (2)")
     parser.add_argument("--fsync", type=float, default=0.0, help="seconds per sync of a disk, except for mutants (0)")
     chosen = parser.parse_args()
     seeds, mutants = range(chosen.first, chosen.first + chosen.runs), list(MUTANTS) if chosen.mutants else []

@@ -34,7 +34,7 @@ def main() -> int:
     parser.add_argument("--first", type=int, default=0, help="first seed (0)")
     parser.add_argument("--unfiltered", type=int, default=1000, help="at most this many runs without the filter (1000)")
     parser.add_argument("--physics", default="kinematic", choices=("kinematic", "pybullet", "mujoco"))
-    parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
+    parser.add_argument("--jobs", type=int, default=2, help="number of processes (2)")
     chosen = parser.parse_args()
     table, failed = Table("filter", "runs", "failed", *JUDGED, "first seeds"), {}
     rows = []

@@ -35,7 +35,7 @@ def main() -> int:
     parser.add_argument("runs", nargs="?", type=int, default=1000, help="number of runs (1000)")
     parser.add_argument("--first", type=int, default=0, help="first seed (0)")
     parser.add_argument("--unshielded", type=int, default=50, help="at most this many runs without the shield (50)")
-    parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
+    parser.add_argument("--jobs", type=int, default=2, help="number of processes (2)")
     chosen, columns, is_safe = parser.parse_args(), (*JUDGED, "speed"), True
     table = Table("shield", "runs", "failed", *columns, "mean travel, m", "first seeds")
     rows = []

@@ -41,7 +41,7 @@ def main() -> int:
     parser.add_argument("--first", type=int, default=0, help="first seed (0)")
     parser.add_argument("--mutants", type=int, default=50, help="at most this many runs of each mutant (50)")
     parser.add_argument("--physics", default="kinematic", choices=("kinematic", "pybullet", "mujoco"))
-    parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
+    parser.add_argument("--jobs", type=int, default=2, help="number of processes (2)")
     chosen = parser.parse_args()
     table, is_wrong = Table("robot", "runs", "failed", *JUDGED, "m per robot", "first seeds"), False
     rows = []

@@ -133,7 +133,7 @@ def main() -> int:
     parser.add_argument("--robot", action="append", choices=("blind", "scanner", "people"), help="default: all")
     parser.add_argument("--view", type=float, default=360.0, help="field of view, degrees (360)")
     parser.add_argument("--silence", type=float, default=0.5, help="command timeout, s (0.5, as in the preset)")
-    parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
+    parser.add_argument("--jobs", type=int, default=2, help="number of processes (2)")
     chosen = parser.parse_args()
     kinds, broken = ("contacts", "fast", "within", "ran", "appeared", "unseen", "late"), 0
     table = Table("robot", "scene", "time", *kinds, caption="time: mean, as a multiple of the empty crossing")
