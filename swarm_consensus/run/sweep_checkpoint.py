@@ -5,9 +5,11 @@ It is a `utilities.block_file` beside the table. Its first block identifies the 
 
 from __future__ import annotations
 
+import fcntl
 import hashlib
 import json
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -46,8 +48,21 @@ def is_checkpoint_of(path: Path, identity: bytes) -> bool:
     return path.exists() and next(iter(BlockReader(path, _KIND, _VERSION)), b"") == identity
 
 
+def is_in_use(path: Path) -> bool:
+    """Return whether a running sweep holds the lock of a checkpoint. Some network file systems cannot tell."""
+    try:
+        with path.open("rb") as file:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
 class SweepCheckpoint:
-    """Continues the checkpoint at `path`, or begins it. `earlier` are its runs, except a half-written one."""
+    """Continues the checkpoint at `path`, or begins it, and holds its lock until `close`.
+
+    `earlier` are its runs, except a half-written one.
+    """
 
     def __init__(self, path: Path, identity: bytes, *, resumes: bool) -> None:
         blocks = list(BlockReader(path, _KIND, _VERSION))[1:] if resumes else []
@@ -60,6 +75,9 @@ class SweepCheckpoint:
         with replacing(path) as partial:
             partial.unlink(missing_ok=True)
             self._file = BlockWriter(partial, _KIND, _VERSION)
+            self._lock = partial.open("r+b")
+            with suppress(OSError):
+                fcntl.flock(self._lock, fcntl.LOCK_EX)
             for block in (identity, *blocks):
                 self._file.append(block)
 
@@ -77,6 +95,7 @@ class SweepCheckpoint:
         self._file.close()
         if is_finished or self._is_empty:
             self._path.unlink(missing_ok=True)
+        self._lock.close()
 
 
 def _plain(value: object) -> object:

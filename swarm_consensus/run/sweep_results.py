@@ -12,7 +12,13 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.series import save_series
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.settings import Variant
-from swarm_consensus.run.sweep_checkpoint import SweepCheckpoint, checkpoint_of, identity_of, is_checkpoint_of
+from swarm_consensus.run.sweep_checkpoint import (
+    SweepCheckpoint,
+    checkpoint_of,
+    identity_of,
+    is_checkpoint_of,
+    is_in_use,
+)
 from swarm_consensus.run.sweep_figure import SweepFigure
 from swarm_consensus.run.sweep_metrics import Metric, named_metrics
 from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
@@ -74,6 +80,8 @@ class SweepResults:
     def _may_resume(self, table: Path, resume: bool) -> bool:
         """Return whether an unfinished sweep goes on. Raises `InputError` if anything else would be replaced."""
         checkpoint = checkpoint_of(table)
+        if is_in_use(checkpoint):
+            raise InputError([f"{table}: its sweep is still running; wait for its end, or name a new file with --out"])
         if checkpoint.exists() and (resume or table.exists()):  # deleting the table discards its sweep
             if not resume:
                 raise InputError([f"--out {table}: its sweep is unfinished; add --resume, or name a new file"])

@@ -66,6 +66,20 @@ def test_a_killed_sweep_has_its_rows_and_resumes_to_the_same_files(runs, monkeyp
     assert not checkpoint.exists()
 
 
+def test_a_sweep_that_is_still_running_cannot_be_resumed(runs, monkeypatch):
+    counted = sweeps._monitored_run
+
+    def run(*arguments):
+        if len(runs) == 1:
+            with pytest.raises(InputError, match="its sweep is still running"):
+                sweeps.sweep("pair.yaml", range(1), **OPTIONS, out="t.csv", resume=True)
+        return counted(*arguments)
+
+    monkeypatch.setattr(sweeps, "_monitored_run", run)
+    sweeps.sweep("pair.yaml", range(1), **OPTIONS, out="t.csv")
+    assert [row["radio.loss"] for row in rows("t.csv")] == ["0", "0.2"]
+
+
 def test_only_the_same_sweep_resumes_and_only_if_asked_to(runs, monkeypatch):
     sweeps.sweep("pair.yaml", range(3), **OPTIONS, out="t.csv")
     with pytest.raises(InputError, match="is not the table of an unfinished sweep"):
