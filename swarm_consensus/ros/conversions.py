@@ -41,7 +41,16 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.scenario.systems import read_reports
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, pack_stamp, write_numbers
+from swarm_consensus.utilities.cdr import (
+    HEADER,
+    ODOMETRY,
+    SIZE,
+    STAMP,
+    TWIST,
+    UNIT_TOLERANCE,
+    pack_stamp,
+    write_numbers,
+)
 
 UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
@@ -54,7 +63,6 @@ _DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float
 _CLAIMS = msgspec.json.Decoder(tuple[tuple[Index, Count, ClaimStage], ...])
 _LAW = msgspec.json.Decoder(LawStep | None)
 _TERRITORIES = msgspec.json.Decoder(tuple[Territory, ...])
-UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
 
 def deserialised(data: bytes, kind: type) -> Any:

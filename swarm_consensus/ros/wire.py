@@ -14,9 +14,8 @@ from nav_msgs.msg import Odometry
 from rclpy.serialization import deserialize_message, serialize_message
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.utilities.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, WORLD_FRAME, Layout
+from swarm_consensus.utilities.cdr import HEADER, ODOMETRY, SIZE, STAMP, TWIST, Layout
 
-WORLDS = (WORLD_FRAME, "world")  # accepted names of the world frame
 _ENCODING = HEADER[:2]  # the other two bytes are options, in which a sender may count the padding at the end
 _HEAD = len(HEADER)
 _ARRAY = Struct("=2s2xIII")  # header; dimension count and data offset, both 0; data length

@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from struct import Struct
 
 WORLD_FRAME = "map"  # ENU, common to all robots
+WORLDS = (WORLD_FRAME, "world")  # accepted names of the world frame
+UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 HEADER = b"\0\1\0\0" if sys.byteorder == "little" else b"\0\0\0\0"  # alignment is relative to its end
 STAMP, SIZE = Struct("=iI"), Struct("=I")  # a time; the length of a string or a sequence
 

@@ -116,7 +116,7 @@ a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_m
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
 a repeated order empties another load: test/ground_station/gateway/test_swarm_client.py::test_a_late_repetition_of_empty_leaves_the_next_load_on_board
 a repeated order overrides another action: test/ground_station/gateway/test_swarm_client.py::test_reinstate_overrides_only_the_action_that_it_names
-a repeated transform counts as fresh: test/ros/robot/test_frames.py::test_a_localiser_without_scans_stops_the_robot_until_it_has_them_again[slam_toolbox]
+a repeated transform counts as fresh: test/robot/test_transform_age.py::test_a_transform_that_repeats_its_stamp_becomes_stale[0.0-True]
 a replica goes on after a failed entry: test/robot/test_internal_errors.py::test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program
 a replica is current without a read: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
@@ -397,7 +397,7 @@ the shield's gate has no rectangle: test/safety/test_rectangle.py::test_a_robot_
 the shield's gate has no teammates: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
 the tick sends a command that the gate has not recorded: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the tokens of a new owner begin anew: test/systems/squads/test_parts.py::test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes
-the trajectory of PX4 ignores its speed limits: test/robot/test_sudden_stops.py::test_px4_does_not_sink_past_its_goal_after_a_descent_at_its_limit
+the trajectory of PX4 ignores its speed limits: test/vehicles/test_mavlink_pilot.py::test_setpoint_climbs_no_faster_than_px4_may
 the upper drone does not wait for the lower: test/safety/test_columns.py::test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it
 the view of a teammate is not shrunk: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
 the wall margin shrinks at once: test/safety/test_wall_margin.py::test_a_measured_error_widens_the_margin_until_it_has_decayed

@@ -130,6 +130,17 @@ def test_setpoint_does_not_run_away_from_a_px4_that_cannot_follow() -> None:
 
 
 @pytest.mark.slow
+def test_setpoint_climbs_no_faster_than_px4_may() -> None:
+    crew = Crew(SimulatedPx4)
+    crew.firmware.parameters["MPC_Z_VEL_MAX_UP"] = 0.6
+    crew.until(IN_SWARM)
+    crew.velocity = (0.0, 0.0, 1.0)
+    crew.wait(4.0)
+    climbs = [-each.velocity[2] for each in crew.vehicle.requests[-40:] if hasattr(each, "acceleration")]
+    assert 0.5 < max(climbs) < 0.6
+
+
+@pytest.mark.slow
 @BOTH
 def test_driver_that_restarts_in_the_air_resumes_without_a_mode_command(kind: Kind) -> None:
     crew = flying(kind)

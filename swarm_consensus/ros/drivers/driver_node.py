@@ -27,12 +27,12 @@ from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.wire import WORLDS, first_text, read_numbers
+from swarm_consensus.ros.wire import first_text, read_numbers
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.utilities.cdr import TWIST
+from swarm_consensus.utilities.cdr import TWIST, WORLDS
 
 TICK_S = 0.05  # period of the pilot state machine
 REPORT_S = 0.2  # period of the topic `vehicle`; changes are published at once

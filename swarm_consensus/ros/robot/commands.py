@@ -18,8 +18,7 @@ from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.ticks import tick_nanoseconds
-from swarm_consensus.ros.wire import WORLDS
-from swarm_consensus.utilities.cdr import pack_stamp, pack_texts
+from swarm_consensus.utilities.cdr import WORLDS, pack_stamp, pack_texts
 
 TOPIC = "cmd_vel"
 TYPES = {False: Twist, True: TwistStamped}  # by whether it is stamped

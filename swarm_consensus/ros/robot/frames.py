@@ -16,7 +16,7 @@ from swarm_consensus.ground_station.preflight.readiness import TransformStats
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import heading_of, in_world
 from swarm_consensus.ros.robot.transforms import IDENTITY, Pose, Transform, TransformChain, Transforms, frame_name
-from swarm_consensus.ros.wire import WORLDS
+from swarm_consensus.utilities.cdr import WORLDS
 
 BODIES = ("base_link", "base_footprint")  # REP 105 and REP 120
 DISCOVERY_S = 2.0  # s after subscribing to tf, before which a frame's absence from it means nothing

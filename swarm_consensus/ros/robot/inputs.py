@@ -24,7 +24,6 @@ from swarm_consensus.network.tick_batch import is_bundle, unbundle
 from swarm_consensus.robot.messages import Odometry, TickInput, VehicleState
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import (
-    UNIT_TOLERANCE,
     charge_from_ros,
     deserialised,
     odometry_frames,
@@ -39,7 +38,7 @@ from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.ticks import read_stamp, tick_at
 from swarm_consensus.ros.wire import frame_from_ros, read_numbers
-from swarm_consensus.utilities.cdr import ODOMETRY
+from swarm_consensus.utilities.cdr import ODOMETRY, UNIT_TOLERANCE
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

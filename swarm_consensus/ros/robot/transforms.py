@@ -15,9 +15,8 @@ import numpy as np
 
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.tracking.following import in_world
-from swarm_consensus.ros.conversions import UNIT_TOLERANCE
-from swarm_consensus.ros.wire import WORLDS
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.cdr import UNIT_TOLERANCE, WORLDS
 
 OLD_S = 2.0  # s, for which a stamp may stand still, and by which it may be behind the odometry's
 # AMCL adds its `transform_tolerance`, by default 1 s, to the scan's stamp, and slam_toolbox its `transform_timeout`.

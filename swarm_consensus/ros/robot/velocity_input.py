@@ -19,7 +19,7 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import commands
 from swarm_consensus.ros.robot.frames import BODIES, RobotFrames
 from swarm_consensus.ros.robot.transforms import frame_name
-from swarm_consensus.ros.wire import WORLDS
+from swarm_consensus.utilities.cdr import WORLDS
 
 TOPIC = "cmd_vel_in"
 MANUAL = "cmd_vel_manual"  # the user's own commands, while Nav2 has the other topic
