@@ -178,7 +178,7 @@ a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::te
 a speed limit expects no turn: test/systems/zones/test_speed_limits.py::test_a_rover_that_turns_towards_a_zone_at_full_speed_has_slowed_down[braking]
 a speed limit forgets the command timeout: test/systems/zones/test_speed_limits.py::test_no_commands_and_no_failure_of_the_node_make_a_vehicle_too_fast[seeds0]
 a speed limit forgets the last commands: test/systems/zones/test_speed_limits.py::test_the_gate_brakes_a_vehicle_that_its_own_commands_have_made_too_fast
-a speed limit ignores the corners: test/worlds/test_true_bodies.py::test_no_corner_exceeds_the_limit_of_a_zone[0.0]
+a speed limit ignores the corners: test/systems/zones/test_speed_limits.py::test_the_gate_applies_a_limit_for_the_body_to_the_corners_of_a_turning_rectangle
 a stale fencing token is admitted: test/agreement/test_lease.py::test_gate_rejects_stale_tokens
 a stated load ends with its task: test/systems/tasks/deliveries/test_loads.py::test_what_a_task_leaves_on_board_follows_from_the_executor_and_outlasts_a_restart[actions0-answers0-a]
 a sweep has no seam: test/safety/test_teammate_rule.py::test_a_thin_post_can_be_a_teammate_only_at_the_seam_of_the_sweep[-9.9-True]
@@ -379,6 +379,7 @@ the gateway takes any token: test/ground_station/gateway/test_gateway_http.py::t
 the leader reclaims from a robot inside: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 the lease of a task never expires: test/systems/tasks/board/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
+the limit of a zone ignores the corners: test/worlds/test_true_bodies.py::test_no_corner_exceeds_the_limit_of_a_zone[0.0]
 the log takes a part of a batch: test/ground_station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
 the path before a scan does not count: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan

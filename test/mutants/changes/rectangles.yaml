@@ -179,6 +179,12 @@ a speed limit ignores the corners:
   new: "        if False:\n            excess"
   origin: docs/specification/guarantees.md
   guarantee: S17
+the limit of a zone ignores the corners:
+  file: safety/gate.py
+  old: fastest = self._vehicle.fastest_point(speed, yaw_rate)
+  new: fastest = speed
+  origin: docs/specification/guarantees.md
+  guarantee: S17
 corners keep their speed among people:
   file: safety/filter.py
   old: 'people.corner_limit(forward, yaw_rate)'

@@ -1,6 +1,7 @@
 """No body is faster than a zone allows, whoever drives, and plans count the time."""
 
 import math
+from dataclasses import replace
 from itertools import product
 from random import Random
 from types import SimpleNamespace
@@ -90,6 +91,13 @@ def test_the_gate_brakes_a_vehicle_that_its_own_commands_have_made_too_fast() ->
     limits = sim._loop.agents[0].parts.shield.zones.speed_limits
     limits.observe([NearLimit(0.25, 0.0, 0.0)])
     assert limits.allowed(1.0, 0.0) == 0.0
+
+
+def test_the_gate_applies_a_limit_for_the_body_to_the_corners_of_a_turning_rectangle() -> None:
+    vehicle = replace(rover(), footprint=(0.9, 0.6))
+    gate = CommandGate(SimpleNamespace(vehicle=vehicle, index=0, roster=[vehicle]))
+    gate.open(0, body_speed=0.2)
+    assert vehicle.fastest_point(0.0, gate.share((0.0, 0.0, 0.0), 1.0, 0)) == pytest.approx(0.2)
 
 
 @pytest.mark.parametrize(("start", "heading"), [(0.3, math.pi), (-0.6, 0.5 * math.pi)], ids=["leaves", "passes"])
