@@ -23,8 +23,9 @@ DEADMAN_S = 0.5  # s, command timeout of a simulated vehicle
 class RealTime:
     """Steps a simulation once per wall-clock period after all robot nodes connect, and ends `loop` when it is done.
 
-    On a slow machine simulated time falls behind; it never catches up in a burst. A node that does not connect within
-    `startup` s is dropped. `steady` is a monotonic clock in s.
+    A tick ends a period after it has begun, so that a timely reply takes effect as early as in lockstep. On a slow
+    machine simulated time falls behind; it never catches up in a burst. A node that does not connect within `startup` s
+    is dropped. `steady` is a monotonic clock in s.
     """
 
     def __init__(
@@ -45,6 +46,7 @@ class RealTime:
         self._rate = simulation.scenario.control.rate_hz
         self._commanded: dict[int, tuple[object, float]] = {}  # by robot: last command, monotonic arrival time in s
         self._started = 0.0
+        self._has_begun = False  # the robots have the inputs of a tick
         node.create_timer(1.0 / self._rate, self._step, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def start(self) -> None:
@@ -61,11 +63,14 @@ class RealTime:
     def _step(self) -> None:
         simulation, fleet = self._simulation, self.fleet
         fleet.drop_exited()
-        if simulation.tick == 0 and not self._all_there():
+        if self._has_begun:
+            simulation.finish([self._response(robot) for robot in range(len(simulation.robots))])
+        elif not self._all_there():
             return
-        fleet.begin()
-        simulation.finish([self._response(robot) for robot in range(len(simulation.robots))])
-        if simulation.done:
+        self._has_begun = not simulation.done
+        if self._has_begun:
+            fleet.begin()
+        else:
             self._loop.end()
 
     def _all_there(self) -> bool:
@@ -84,5 +89,7 @@ class RealTime:
         given, came = self._commanded.get(robot, (None, 0.0))
         fresh = given is port.command and self._steady() - came < DEADMAN_S
         command = port.command[1] if port.command is not None and fresh else STOP
+        while len(port.frames) > 1 and self._simulation.tick % self._rate == 0:
+            port.frames.popleft()  # or one late frame would delay all that follow it
         frame = port.frames.popleft() if port.frames else b""
         return TickOutput(command, frame, port.status[1] if port.status is not None else None)

@@ -249,6 +249,7 @@ def test_powered_off_robot_has_no_topics_and_restarts_with_new_ones() -> None:
 def paced() -> Stage:
     stage = Stage(RealTime)
     stage.look()
+    stage.look()
     assert stage.tick == 1
     return stage
 
@@ -263,10 +264,10 @@ def test_real_time_world_waits_for_nodes_only_at_the_start() -> None:
     stage.look()
     assert stage.tick == 0
     stage.node.others = True
-    for _ in range(20):
+    for _ in range(21):
         assert not stage.loop.ended
         stage.look()
-    assert stage.loop.ended
+    assert (stage.loop.ended, stage.tick) == (True, 20)
 
 
 def test_real_time_world_drops_nodes_that_connect_too_late() -> None:
@@ -305,6 +306,25 @@ def test_real_time_invalid_command_stops_the_vehicle_and_the_world_continues(pac
         assert not moved(paced)
     assert paced.tick == 20
     assert paced.simulation.radio_counts["sent"] == 0
+
+
+def test_a_timely_command_takes_effect_in_the_tick_that_it_answers() -> None:
+    stage = Stage(RealTime)
+    stage.look()
+    stage.command("c", 0.3)
+    stage.look()
+    assert (len(stage.watch.records), moved(stage)) == (1, True)
+
+
+def test_late_frames_do_not_delay_all_that_follow() -> None:
+    stage = Stage(RealTime, duration=3.0)
+    stage.look()
+    stage.look()
+    stage.frame("c", b"late")
+    for _ in range(RATE):
+        stage.frame("c", b"timely")
+        stage.look()
+    assert not stage.driver.fleet.ports[2].frames
 
 
 def test_real_time_radio_transmits_one_frame_per_tick(paced: Stage) -> None:
