@@ -27,6 +27,7 @@ a different world file is accepted: test/robot/test_world_check.py::test_both_si
 a distance from before a placement allows travel: test/safety/test_travel.py::test_a_distance_from_before_a_placement_allows_no_travel
 a distance to an outdated state allows travel: test/safety/test_travel.py::test_the_travel_stays_within_its_bound_although_a_newer_state_of_the_lost_robot_arrives
 a dock accepts an old release: test/agreement/test_claim.py::test_delayed_release_from_before_a_crash_is_ignored
+a dock behind a jammed door counts as free: test/systems/charging/test_docks_behind_zones.py::test_a_robot_that_finds_the_door_jammed_charges_elsewhere[dock]
 a dock does not compare versions: test/agreement/test_claim.py::test_delayed_renewal_does_not_reacquire_a_released_slot
 a dock forgets its claims: test/systems/charging/test_claims.py::test_dock_stores_a_grant_before_it_replies
 a dock has one permit too many: test/agreement/test_semaphore.py::test_first_come_first_served
@@ -54,6 +55,7 @@ a forged journal head is accepted: test/systems/operators/test_run_journal.py::t
 a forged manifest is accepted: test/network/test_gossip.py::test_an_invalid_manifest_is_rejected_with_a_reason[change1-the signature does not fit]
 a former task holder keeps its execution: test/systems/tasks/deliveries/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
 a frame can be replayed: test/network/test_seal.py::test_what_was_sealed_comes_out_once[identity]
+a freed robot stays absent after a sign of life: test/systems/operators/test_taken_out.py::test_a_robot_that_is_heard_again_is_an_obstacle_again_also_if_it_then_fails[runs]
 a full zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_stops_at_a_full_zone
 a global change applies where it is asked for: test/systems/squads/test_ownership.py::test_a_global_change_applies_only_once_a_barrier_has_ordered_it
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
@@ -136,6 +138,7 @@ a robot does not wait after its lease has lapsed: test/safety/test_shield_rules.
 a robot drives by itself the path that its controller has aborted: test/robot/test_delegation.py::test_a_robot_does_not_drive_the_last_metre_of_a_path_that_its_controller_has_aborted
 a robot drives off during an action: test/systems/tasks/deliveries/test_loads.py::test_a_cancel_aborts_the_action_and_the_robot_stands_until_the_answer[True-a]
 a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_has_left_restarts_as_a_joiner
+a robot gives up a door in a dead spot: test/systems/zones/test_zone_coverage.py::test_a_robot_keeps_the_door_for_its_way_back_and_nobody_reports_it_lost
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
 a robot judges its speed by the zones of the old site: test/systems/zones/test_speed_limits.py::test_the_limits_of_a_new_site_count_as_met_only_after_a_look_at_its_zones
