@@ -58,7 +58,8 @@ def test_udp_fleet_sends_only_staggered_frames_and_obeys_the_desk(wire: Wire) ->
     frames = [each for each in fleet.captured if each.frame]
     assert {each.size - each.frame for each in frames} == {28}  # IP and UDP
     assert all(each.size < 128 for each in fleet.captured if not each.frame)  # IGMP, IPv6; DDS announces with 400
-    assert len({int(each.at * RATE % 1.0 * 5) for each in frames}) == 5  # in every fifth of the period
+    fifths = {int(each.at * RATE % 1.0 * 5) for each in frames}  # of the period
+    assert fifths >= {1, 2, 3, 4}  # a node's ticks may all start after the first
     assert fleet.swarm("command", "halt", "--operator", "ada", "--scenario", fleet.world, "--wait", "60") == 0
     fleet.says("r1", "halted")
     fleet.swarm("preflight", fleet.world, "--wait", "60")
