@@ -15,6 +15,8 @@ from _support import store
 from swarm_consensus import Simulation
 from swarm_consensus.systems.tasks.deliveries.time_account import totals_of
 
+REPORTED_S = 2.0  # after the log has ended an order, until the robots report that to the verdict
+
 
 def main() -> None:
     """Run the world, and print its account."""
@@ -26,6 +28,9 @@ def main() -> None:
         orders = len(sim.scenario.tasks)
         while not sim.done and sum(row.state == "done" for row in sim.tasks()) < orders:
             sim.step()
+        for _ in range(round(REPORTED_S / sim.period)):
+            if not sim.done:
+                sim.step()
         verdict = sim.verdict()
     totals = totals_of(verdict.metrics["time_account_s"])
     at_work = {use: time for use, time in totals.items() if use not in ("idle", "off", "charging") and time >= 0.5}
@@ -35,7 +40,8 @@ def main() -> None:
     ]
     print(*rows, sep="\n")
     store(*rows)
-    sys.exit(not all(each.held for each in verdict.expectations))
+    failed = [f"{each.name} is {each.value}, must be {each.bound}" for each in verdict.expectations if not each.held]
+    sys.exit("; ".join(failed) or 0)
 
 
 if __name__ == "__main__":
