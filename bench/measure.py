@@ -38,11 +38,11 @@ def git(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(["git", "-C", str(ROOT), *arguments], capture_output=True, text=True, check=False)
 
 
-def is_checked_out(commit: str, command: str) -> bool:
-    """Return whether the checkout has the source and the command's program of a commit, without edits or new files."""
-    paths = "--", *SOURCE, f"bench/{command.split(maxsplit=1)[0]}"
-    new_files = git("ls-files", "--others", "--exclude-standard", *paths).stdout
-    return not new_files and git("diff", "--quiet", commit, *paths).returncode == 0
+def is_checked_out(commit: str, program: Path, blob: str | None) -> bool:
+    """Return whether the checkout has a commit's source, without edits or new files, and that version of a program."""
+    new_files = git("ls-files", "--others", "--exclude-standard", "--", *SOURCE).stdout
+    is_source = not new_files and git("diff", "--quiet", commit, "--", *SOURCE).returncode == 0
+    return is_source and git("hash-object", str(program)).stdout.strip() == blob
 
 
 def build() -> str:
@@ -61,7 +61,7 @@ def is_current(result: Result) -> bool:
     """Return whether a result comes from this code and this build."""
     if result.commit is None or result.changed:
         return False
-    return result.build == build() and is_checked_out(result.commit, result.command)
+    return result.build == build() and is_checked_out(result.commit, result.program, result.program_blob)
 
 
 def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
@@ -73,9 +73,10 @@ def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
                 print(f"skipped: it needs {argument}, where DATA is the folder given as --data")
                 return None, 1
             arguments[index] = str(folder.resolve())
-    # not HEAD, so that the results which are committed meanwhile do not separate those of one source
-    commit = git("log", "-1", "--format=%H", "--", *SOURCE, "bench/*/*.py").stdout.strip()
-    was_clean = is_checked_out(commit, command)
+    # not HEAD, so that results and programs which are committed meanwhile do not separate the results of one source
+    commit = git("log", "-1", "--format=%H", "--", *SOURCE).stdout.strip()
+    blob = git("rev-parse", "--quiet", "--verify", f"HEAD:bench/{program}").stdout.strip()
+    was_clean = is_checked_out(commit, BENCH / program, blob)
     with tempfile.TemporaryDirectory() as scratch:
         table = Path(scratch, "table.json")
         variables = os.environ | {TABLE_FILE: str(table)}
@@ -84,10 +85,11 @@ def measured(command: str, data: Path | None) -> tuple[Result | None, int]:
         rows = json.loads(table.read_text(encoding="utf-8")) if table.exists() else []
     if not rows:
         return None, 1
-    changed = not (was_clean and is_checked_out(commit, command))
+    changed = not (was_clean and is_checked_out(commit, BENCH / program, blob))
     result = Result(
         command=command,
         commit=commit,
+        program_blob=blob,
         changed=changed,
         build=build(),
         processor=processor(),

@@ -5,7 +5,7 @@ Each robot's program knows where all others truly are, heard or not, and drives 
 robots touch, and whether two sides of a partition move. Mutants of the membership rules must fail.
 
 A run lasts 36 s, with 3 to 8 kinematic rovers, two partitions and up to 35 % packet loss. A third of the worlds have
-parking areas, and a third have scanners. Each of the six mutants fails within the first 34 seeds.
+parking areas, and a third have scanners.
 """
 
 from __future__ import annotations
