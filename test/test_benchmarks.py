@@ -192,6 +192,18 @@ def test_result_is_shown_with_its_provenance_and_measured_again_only_after_the_c
 
 
 @pytest.mark.slow
+def test_edited_program_is_measured_again_under_the_commit_of_the_source(checkout: Path) -> None:
+    page, commit = checkout / "docs" / "benchmarks.md", git(checkout, "rev-parse", "HEAD")[:8]
+    (checkout / "bench" / "timing" / "count.py").write_text(COUNTING.replace('"Failed": 0', '"Failed": 1'))
+    run_tool(checkout, "measure")
+    assert f"1,200 | 1\n\n`timing/count.py 1200`: commit `{commit}` with uncommitted changes" in page.read_text()
+    git(checkout, "commit", "-qam", "Edit the program")
+    run_tool(checkout, "measure")
+    assert f"commit `{commit}`, default build" in page.read_text()
+    assert run_tool(checkout, "measure").stdout == ""
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("argument", ["nothing", "DATA/absent"])
 def test_benchmark_that_measures_nothing_keeps_its_result(checkout: Path, argument: str) -> None:
     stored = (checkout / "bench" / "results" / "count.json").read_text()
