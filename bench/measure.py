@@ -59,7 +59,7 @@ def processor() -> str:
 
 def is_current(result: Result) -> bool:
     """Return whether a result comes from this code and this build."""
-    if result.commit is None or result.changed:
+    if result.changed:
         return False
     return result.build == build() and is_checked_out(result.commit, result.program, result.program_blob)
 

@@ -21,10 +21,9 @@ class Result(msgspec.Struct, kw_only=True, forbid_unknown_fields=True):
     """A table and its provenance. None stands for what was not recorded."""
 
     command: str  # a program below bench/ and its arguments; DATA stands for the folder of public data sets
-    commit: str | None  # the last one that has changed the measured source
+    commit: str  # the last one that has changed the measured source
     program_blob: str | None  # git's hash of the program, which may be newer than that commit
     changed: bool | None  # whether the source or the program had uncommitted changes
-    published_with: str | None = None  # if `commit` is unknown: the release that had the figures, and its commit
     build: str | None  # "default", "full" or "source"
     processor: str | None
     seconds: int | None = None  # of wall time that the measurement took

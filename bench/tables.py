@@ -23,10 +23,7 @@ Row = dict[str, str]
 
 def provenance(result: Result) -> str:
     """Return the commit, the build and the processor of a result."""
-    if result.commit is None:
-        facts = [f"published with {str(result.published_with).split()[0]}"]
-    else:
-        facts = [f"commit `{result.commit[:8]}`" + (" with uncommitted changes" if result.changed else "")]
+    facts = [f"commit `{result.commit[:8]}`" + (" with uncommitted changes" if result.changed else "")]
     if result.build is not None:
         facts.append("uncompiled" if result.build == "source" else f"{result.build} build")
     if result.processor is not None:
