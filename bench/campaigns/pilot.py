@@ -15,8 +15,6 @@ from _support import store
 from swarm_consensus import Simulation
 from swarm_consensus.systems.tasks.deliveries.time_account import totals_of
 
-REPORTED_S = 2.0  # after the log has ended an order, until the robots report that to the verdict
-
 
 def main() -> None:
     """Run the world, and print its account."""
@@ -28,9 +26,8 @@ def main() -> None:
         orders = len(sim.scenario.tasks)
         while not sim.done and sum(row.state == "done" for row in sim.tasks()) < orders:
             sim.step()
-        for _ in range(round(REPORTED_S / sim.period)):
-            if not sim.done:
-                sim.step()
+        while not sim.done and sim.verdict().metrics["tasks_done"] < orders:  # the robots report after the log
+            sim.step()
         verdict = sim.verdict()
     totals = totals_of(verdict.metrics["time_account_s"])
     at_work = {use: time for use, time in totals.items() if use not in ("idle", "off", "charging") and time >= 0.5}
