@@ -38,7 +38,7 @@ def git(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(["git", "-C", str(ROOT), *arguments], capture_output=True, text=True, check=False)
 
 
-def is_checked_out(commit: str, program: Path, blob: str | None) -> bool:
+def is_checked_out(commit: str, program: Path, blob: str) -> bool:
     """Return whether the checkout has a commit's source, without edits or new files, and that version of a program."""
     new_files = git("ls-files", "--others", "--exclude-standard", "--", *SOURCE).stdout
     is_source = not new_files and git("diff", "--quiet", commit, "--", *SOURCE).returncode == 0

@@ -18,15 +18,15 @@ TABLE_FILE = "SWARM_BENCH_TABLE"  # the environment variable in which measure.py
 
 
 class Result(msgspec.Struct, kw_only=True, forbid_unknown_fields=True):
-    """A table and its provenance. None stands for what was not recorded."""
+    """A table and its provenance."""
 
     command: str  # a program below bench/ and its arguments; DATA stands for the folder of public data sets
     commit: str  # the last one that has changed the measured source
-    program_blob: str | None  # git's hash of the program, which may be newer than that commit
-    changed: bool | None  # whether the source or the program had uncommitted changes
-    build: str | None  # "default", "full" or "source"
-    processor: str | None
-    seconds: int | None = None  # of wall time that the measurement took
+    program_blob: str  # git's hash of the program, which may be newer than that commit
+    changed: bool  # whether the source or the program had uncommitted changes
+    build: str  # "default", "full" or "source"
+    processor: str
+    seconds: int  # of wall time that the measurement took
     rows: list[dict[str, str]]  # cells by column heading
 
     @property

@@ -23,12 +23,9 @@ Row = dict[str, str]
 
 def provenance(result: Result) -> str:
     """Return the commit, the build and the processor of a result."""
-    facts = [f"commit `{result.commit[:8]}`" + (" with uncommitted changes" if result.changed else "")]
-    if result.build is not None:
-        facts.append("uncompiled" if result.build == "source" else f"{result.build} build")
-    if result.processor is not None:
-        facts.append(result.processor)
-    return ", ".join(facts)
+    changes = " with uncommitted changes" if result.changed else ""
+    build = "uncompiled" if result.build == "source" else f"{result.build} build"
+    return f"commit `{result.commit[:8]}`{changes}, {build}, {result.processor}"
 
 
 def table(rows: list[Row]) -> str:
@@ -68,7 +65,7 @@ def headlines(results: dict[str, Result], common: str) -> str:
             raise ValueError(f"{path.name}: '{subject}' quotes a cell that no result has ({error})") from None
     if not common:
         return table(rows)
-    hours = sum(result.seconds or 0.0 for result in results.values()) / 3600.0
+    hours = sum(result.seconds for result in results.values()) / 3600.0
     return f"{table(rows)}\n\nAll tables: {common}. Measuring them took {hours:.1f} hours."
 
 
