@@ -46,10 +46,16 @@ class ClaimDrawing:
         self.retry = 0  # tick from which the robot may claim again
         self._drawing: tuple[Work[None], Territory | None] | None = None  # of a claim, and the entry that it replaces
         self._expects_refusal = False  # the last drawing has found no territory
+        self._avoided: shapely.Geometry | None = None  # the others' territories and claims when the last one began
 
     @property
     def is_drawing(self) -> bool:
         return self._drawing is not None
+
+    @property
+    def has_new_borders(self) -> bool:
+        """Whether the others' territories or claims have changed since the last drawing began."""
+        return self._excursion.closed is not self._avoided
 
     def begin(self, now: TickContext, plan: ExcursionPlan) -> bool:
         """Begin to draw a territory, and `advance` once. A refusal ends the plan."""
@@ -85,6 +91,7 @@ class ClaimDrawing:
         avoided = shapely.union_all([plan.avoided, *docks]) if docks else plan.avoided
         due = now.tick + round(plan.duration * self._rate) if math.isfinite(plan.duration) else 0
         here, tick = shapely.Point(now.here.numbers[:2]), now.tick
+        self._avoided = excursion.closed
         shape = yield from self._shapes.around(plan.area, plan.partly, excursion.closed, pad, avoided, plan.needed)
         is_left = bool(self._voters.leavers()) and not self._voters.leave_a_quorum()
         if shape is None and plan is self.automatic and is_left:  # better than being cut off

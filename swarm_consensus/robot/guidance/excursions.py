@@ -218,10 +218,22 @@ class ExcursionControl:
             territories.release()
         elif now.tick - self._since > self._config.lost_after + CLAIM_S * self._rate:
             self._claims.refuse(now.tick, "the others have not granted the territory")
-        elif now.tick - own.tick >= self._rate * (1.0 + own.robot % 4 / 4.0):
-            others = [(robot, territories.table.entries.get(robot)) for robot in territories.obstacles(own.shape)]
-            if any(each is None or each.stage is not ClaimStage.CLAIMED or robot < own.robot for robot, each in others):
-                self._claims.begin(now, plan)
+        elif self._is_outranked(own) or self._is_obstructed(now, own):
+            self._claims.begin(now, plan)
+
+    def _is_outranked(self, own: Territory) -> bool:
+        """Return whether a territory or claim that the drawing did not know of overlaps the claim, and will stay."""
+        entries = self._territories.table.entries.values() if self._claims.has_new_borders else ()
+        return any(_outranks(each, own) and each.shape.intersects(own.shape) for each in entries)
+
+    def _is_obstructed(self, now: TickContext, own: Territory) -> bool:
+        """Return whether the claim has waited for some time, and what is in its way will not be drawn again."""
+        if now.tick - own.tick < self._rate * (1.0 + own.robot % 4 / 4.0):
+            return False
+        entries = self._territories.table.entries
+        return any(
+            robot not in entries or _outranks(entries[robot], own) for robot in self._territories.obstacles(own.shape)
+        )
 
     # With a territory
 
@@ -361,3 +373,8 @@ class ExcursionControl:
     @property
     def _is_stuck(self) -> bool:
         return self._way_back.idle > _STUCK_S
+
+
+def _outranks(other: Territory, own: Territory) -> bool:
+    """Return whether a claim must give way to another robot's entry. Of two claims, that of the lower index stays."""
+    return other.robot != own.robot and (other.stage is not ClaimStage.CLAIMED or other.robot < own.robot)

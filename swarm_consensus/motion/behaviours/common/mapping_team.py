@@ -8,6 +8,7 @@ A robot's rank is its path length plus the penalties that persist, and robots fo
 The robot with the lowest rank thus advances until it maps new space, or until it makes no progress and its penalty lets
 another go first. Nothing waits for a reply. Points are complex numbers, x + iy, m.
 
+Robots select in turn. Two that selected at once would both leave adjacent targets to the other, and both come back.
 A selection that needs more than `BUDGET` resumes in the next tick, and the robot keeps its target meanwhile.
 """
 
@@ -85,6 +86,8 @@ class SiteExplorer:
         self._briefing, self._site, self._period = briefing, site, briefing.period
         self._sight = max([scanner.range for scanner in briefing.scanners], default=0.0)
         self._note_ticks = max(1, round(NOTE_S / briefing.period))
+        self._plan_ticks = max(1, round(PLAN_S / briefing.period))
+        self._phase = round(briefing.index * 0.618034 * self._plan_ticks)  # golden ratio: any team is spread evenly
         self._patience = PATIENCE_S + STEP / briefing.speed  # s
         self._teammates: dict[int, Teammate] = {}
         self._target: complex | None = None
@@ -207,7 +210,8 @@ class SiteExplorer:
             if not (is_due and self._sight and situation.tick >= self._next_plan and self._site.own.changes):
                 return False
             self._count_failure(situation)
-            self._selection, self._next_plan = self._select(), situation.tick + round(PLAN_S / self._period)
+            self._selection = self._select()
+            self._next_plan = situation.tick + self._plan_ticks - (situation.tick + self._phase) % self._plan_ticks
         self._now = situation
         if not advance(self._selection, BUDGET):
             return False
