@@ -124,6 +124,21 @@ def test_a_frontier_goes_to_the_robot_that_reaches_it_sooner(left: int, side: fl
     )
 
 
+@pytest.mark.parametrize("team", [(0, 1), (1, 2), (0, 2)])
+def test_two_robots_that_prefer_one_frontier_do_not_both_leave_it_to_the_other(team: tuple[int, int]) -> None:
+    places = dict(zip(team, np.array([[-0.3, -0.5], [-0.3, 0.5]]), strict=True))
+    laws = {robot: explore(scout(mapped(CORRIDOR), link=20.0, index=robot)) for robot in team}
+    said: dict[tuple[int, int], PreferredVelocity] = {}  # by robot and tick
+    for tick in range(120):
+        for robot, other in (team, team[::-1]):
+            sent = said.get((other, tick - 3))  # the radio's delay
+            notes = () if sent is None or sent.note is None else ((other, Raw(sent.note)),)
+            situation = seen(places[robot], places[other][None], own=robot, tick=tick, notes=notes)
+            said[robot, tick] = laws[robot](replace(situation, others=np.array([other])))
+    sides = {tuple(np.sign(said[robot, tick].velocity[0]) for robot in team) for tick in range(40, 120)}
+    assert sides in ({(-1.0, 1.0)}, {(1.0, -1.0)})
+
+
 @pytest.mark.parametrize("words", ["", [1], [-1, [0, 0], None, False, None], [0, [2**60, 0], None, False, None]])
 def test_a_malformed_note_changes_nothing(words: object) -> None:
     site, others = mapped(CORRIDOR), np.array([[5.9, 0.0]])

@@ -8,8 +8,8 @@ A robot's rank is its path length plus the penalties that persist, and robots fo
 The robot with the lowest rank thus advances until it maps new space, or until it makes no progress and its penalty lets
 another go first. Nothing waits for a reply. Points are complex numbers, x + iy, m.
 
-Robots select in turn. Two that selected at once would both leave adjacent targets to the other, and both come back.
-A selection that needs more than `BUDGET` resumes in the next tick, and the robot keeps its target meanwhile.
+Robots select at different phases, so that each usually knows the others' last choices. A selection that needs more
+than `BUDGET` resumes in the next tick, and the robot keeps its target meanwhile.
 """
 
 from __future__ import annotations
@@ -288,11 +288,16 @@ class SiteExplorer:
         return np.asarray((np.abs(targets[:, None] - base) < chain).all(axis=1))
 
     def _claims(self, found: Frontiers) -> Work[Array]:
-        """Return the penalty of each target for being in view of one that a teammate reaches sooner, m."""
+        """Return the penalty of each target for being in view of one that a teammate reaches sooner, m.
+
+        Around its present target only the two path lengths count. Otherwise two robots with adjacent targets would
+        each leave its own to the other, and both come back at the next selection.
+        """
         penalty, teammates = np.zeros(len(found.places)), self._teammates.copy()
+        is_new = self._target is None or np.abs(found.places - self._target) > AROUND
         for robot, target in self._leaders().items():
             apart = np.abs(found.places - target)
-            is_sooner = teammates[robot].left + 0.01 * (robot - self._briefing.index) < found.costs + apart
+            is_sooner = teammates[robot].left + 0.01 * (robot - self._briefing.index) < found.costs + apart * is_new
             is_visible = yield from found.visible_from(target, self._sight)
             penalty += CLAIMED * (1.0 - apart / self._sight) * (is_sooner & is_visible)
         return penalty
