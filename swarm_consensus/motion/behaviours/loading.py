@@ -7,6 +7,7 @@ Other robots are not affected.
 
 from __future__ import annotations
 
+import logging
 import math
 import reprlib
 from collections.abc import Callable
@@ -22,6 +23,8 @@ from swarm_consensus.motion.behaviours import SHIPPED, shipped
 from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
+
+logger = logging.getLogger(__name__)
 
 GROUP = "swarm_consensus.behaviours"
 SHORT = 12  # maximum length of a note topic, in characters: frames are small
@@ -56,9 +59,13 @@ def made(name: str, briefing: Briefing) -> Law:
 
 def regrown(law: Any, briefing: Briefing) -> bool:
     """Pass a new briefing to a behaviour's method ``grow``; return False if it has none, or if that fails."""
+    law = law.law if isinstance(law, _GuardedLaw) else law
     try:
-        (law.law if isinstance(law, _GuardedLaw) else law).grow(briefing)
-    except Exception:
+        if not hasattr(law, "grow"):
+            return False
+        law.grow(briefing)
+    except Exception as error:
+        logger.warning("warning: the method grow of the behaviour failed: %s", where(error))
         return False
     return True
 

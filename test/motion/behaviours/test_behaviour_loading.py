@@ -221,3 +221,11 @@ def test_meanwhile_of_a_class_is_guarded_like_its_law(monkeypatch: pytest.Monkey
         guarded.meanwhile(PLANAR)
     with pytest.raises(PluginError, match="IndexError"):
         guarded.meanwhile(PLANAR)
+
+
+def test_an_error_in_grow_is_logged_and_a_missing_method_is_not(caplog: pytest.LogCaptureFixture) -> None:
+    assert not loading.regrown(object(), None)
+    assert not caplog.text
+    assert not loading.regrown(SimpleNamespace(grow=lambda _: {}["robot"]), None)
+    assert "the method grow of the behaviour failed" in caplog.text
+    assert "KeyError: 'robot'" in caplog.text
