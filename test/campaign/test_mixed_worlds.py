@@ -60,7 +60,7 @@ def report(seed: int, findings: list) -> str:
 
 
 def judge(seed: int, case: Case, known: KnownFault | None) -> None:
-    """Run the case. The world of a known fault runs again with other noise until it fails."""
+    """Run the case. The world of a known fault runs again with other noise and interventions until it fails."""
     for offset in range(1 if known is None else RUNS_PER_KNOWN_FAULT):
         found = failures(run(replace(case, seed=case.seed + offset)))
         if found and known is not None and all(known.symptom in each.text for each in found):
