@@ -1,4 +1,4 @@
-"""An estimate of the bottleneck of a site for the orders of its world file, as ``swarm check`` prints it."""
+"""An estimate of the bottleneck of a site for the tasks of its world file, as ``swarm check`` prints it."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ from swarm_consensus.systems.tasks.model.texts import printable
 from swarm_consensus.systems.zones.checks import LaneMap
 from swarm_consensus.utilities.arrays import Array, length
 
-_SAMPLE = 20  # orders, spread over the file
+_SAMPLE = 20  # tasks, spread over the file
 
 
 def bottleneck(site: TaskSite) -> Iterator[str]:
-    """Yield a sentence if rovers serve several orders between named places. They take them in the order of the file."""
+    """Yield a sentence if rovers serve several tasks between named places. They take them in the order of the file."""
     scenario, places = site.scenario, {place.name: place for place in site.scenario.places}
-    orders = [task for task in scenario.tasks if task.stops and all(stop.place in places for stop in task.stops)]
-    rovers = [each.model for each in site.workers.values() if each.model.dims == 2] if len(orders) > 1 else []
+    tasks = [task for task in scenario.tasks if task.stops and all(stop.place in places for stop in task.stops)]
+    rovers = [each.model for each in site.workers.values() if each.model.dims == 2] if len(tasks) > 1 else []
     if not rovers:
         return
     model = max(rovers, key=rovers.count)
-    sample = [orders[index] for index in np.unique(np.linspace(0, len(orders) - 1, _SAMPLE).astype(int))]
+    sample = [tasks[index] for index in np.unique(np.linspace(0, len(tasks) - 1, _SAMPLE).astype(int))]
     stops = [stop for task in sample for stop in task.stops]
     zones = zones_of(scenario, model.speed)
     lanes, fleet = LaneMap(scenario, model), f"the fleet of {len(rovers)}"
@@ -47,4 +47,4 @@ def bottleneck(site: TaskSite) -> Iterator[str]:
     rates = sorted([(round(3600.0 * len(sample) / seconds), name) for name, seconds in busy.items() if seconds])
     then = "".join(f"; next is {name}, with {rate}" for rate, name in rates[1:2])
     for rate, name in rates[:1]:
-        yield f"the estimated bottleneck is {name}: about {rate} of these orders per hour, without their actions{then}"
+        yield f"the estimated bottleneck is {name}: about {rate} of these tasks per hour, without their actions{then}"

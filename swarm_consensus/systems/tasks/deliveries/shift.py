@@ -1,4 +1,4 @@
-"""Where the time of robots and orders goes. It reads only statuses, so it serves runs, records and the console."""
+"""Where the time of robots and deliveries goes. It reads only statuses, so it serves runs, records and the console."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from swarm_consensus.systems.tasks.model.parts import LEASE
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 from swarm_consensus.systems.tasks.model.texts import printable
 
-SLOWEST = 5  # orders whose time is broken down
+SLOWEST = 5  # deliveries whose time is broken down
 _CELLS = 60  # along the longer side of the map of waits
 
 
 @dataclass(slots=True)
-class _Order:
+class _Delivery:
     """A task with stops that a robot has held. Times are in ticks."""
 
     name: str
@@ -57,12 +57,12 @@ class ShiftJudge(Judge):
         self._account = TimeAccount(scenario, self._period, speeds)
         self._waits = Counter[tuple[int, int]]()  # ticks, by cell
         self._submitted = [(0, 0)]  # the number of tasks so far, and the tick at which it was reached
-        self._open: dict[int, _Order] = {}  # by number
+        self._open: dict[int, _Delivery] = {}  # by number
         self._ended: set[int] = set()
         self._held: dict[int, int] = {}  # by robot: the number of the task in its last status
         self._keeps_until: dict[int, float] = {}  # by robot: the tick up to which it would keep that if it failed
-        self._slowest: list[_Order] = []  # of those that have ended
-        self._leads: list[float] = []  # s, of the orders that are done
+        self._slowest: list[_Delivery] = []  # of those that have ended
+        self._leads: list[float] = []  # s, of the deliveries that are done
 
     def look(self, record: TickRecord) -> None:
         self.sample(record.status)
@@ -92,7 +92,7 @@ class ShiftJudge(Judge):
         if task is not None and task.stops and self._held.get(robot) != number and number not in self._ended:
             at = bisect_left(self._submitted, (number, 0))  # a console's statuses are untrusted, and may have any
             submitted = self._submitted[at][1] if at < len(self._submitted) else self._ticks
-            self._open.setdefault(number, _Order(task.name, submitted, robot)).holder = robot
+            self._open.setdefault(number, _Delivery(task.name, submitted, robot)).holder = robot
         self._held[robot] = 0 if task is None else number
         self._keeps_until[robot] = math.inf if report.is_loaded else self._ticks + self._lease
         for outcome in report.outcomes:
@@ -103,27 +103,27 @@ class ShiftJudge(Judge):
                 del self._open[missed]
 
     def _end(self, number: int, ending: str) -> None:
-        order = self._open.pop(number)
-        order.ended = self._ticks
-        order.ending = ending
+        delivery = self._open.pop(number)
+        delivery.ended = self._ticks
+        delivery.ending = ending
         self._ended.add(number)
-        self._leads += [self._lead(order)] * (ending == "done")
-        self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, order], key=self._lead)
+        self._leads += [self._lead(delivery)] * (ending == "done")
+        self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, delivery], key=self._lead)
 
     def _spend(self, robot: int, use: str, cause: str) -> None:
-        order = self._open.get(self._held.get(robot, 0))
-        if order is not None and order.holder == robot:
-            order.spent["waiting" if use == "off" else use] += 1
+        delivery = self._open.get(self._held.get(robot, 0))
+        if delivery is not None and delivery.holder == robot:
+            delivery.spent["waiting" if use == "off" else use] += 1
             if cause:
-                order.causes[cause] += 1
+                delivery.causes[cause] += 1
 
-    def _lead(self, order: _Order) -> float:
-        return ((order.ended or self._ticks) - order.submitted) * self._period
+    def _lead(self, delivery: _Delivery) -> float:
+        return ((delivery.ended or self._ticks) - delivery.submitted) * self._period
 
     def metrics(self) -> dict[str, Any]:
-        orders = heapq.nlargest(SLOWEST, [*self._slowest, *self._open.values()], key=self._lead)
+        deliveries = heapq.nlargest(SLOWEST, [*self._slowest, *self._open.values()], key=self._lead)
         account = self._account.metrics(self.names)
-        if not orders:
+        if not deliveries:
             return account
         median, high = np.percentile(self._leads, [50, 95]).round(1).tolist() if self._leads else (None, None)
         shares = self._account.shares()
@@ -132,18 +132,22 @@ class ShiftJudge(Judge):
             "lead_time_median_s": median,
             "lead_time_p95_s": high,
             "robot_time": [{"robot": name, **each} for name, each in zip(self.names, shares, strict=False)],
-            "slowest_orders": [self._breakdown(order) for order in orders],
+            "slowest_orders": [self._breakdown(delivery) for delivery in deliveries],
             **account,
         }
 
-    def _breakdown(self, order: _Order) -> dict[str, Any]:
-        lead, period = self._lead(order), self._period
-        spent = {f"{use}_s": round(order.spent[use] * period, 1) for use in USES[:4]}
-        times = {"lead_s": round(lead, 1), "queued_s": round(max(lead - order.spent.total() * period, 0.0), 1), **spent}
-        causes = {
-            cause: round(ticks * period, 1) for cause, ticks in order.causes.most_common(2) if ticks * period >= 1
+    def _breakdown(self, delivery: _Delivery) -> dict[str, Any]:
+        lead, period = self._lead(delivery), self._period
+        spent = {f"{use}_s": round(delivery.spent[use] * period, 1) for use in USES[:4]}
+        times = {
+            "lead_s": round(lead, 1),
+            "queued_s": round(max(lead - delivery.spent.total() * period, 0.0), 1),
+            **spent,
         }
-        return {"name": order.name, "state": order.ending, **times, "held_up_by": causes}
+        causes = {
+            cause: round(ticks * period, 1) for cause, ticks in delivery.causes.most_common(2) if ticks * period >= 1
+        }
+        return {"name": delivery.name, "state": delivery.ending, **times, "held_up_by": causes}
 
     def series(self) -> dict[str, Any]:
         waits = [[x * self._cell, y * self._cell, ticks * self._period] for (x, y), ticks in self._waits.items()]
@@ -158,11 +162,11 @@ def sheets(metrics: Mapping[str, Any]) -> Iterator[Sheet]:
         return
     leads = [metrics[key] for key in ("lead_time_median_s", "lead_time_p95_s")]
     row = (f"{metrics['orders_per_hour']:g}", *["none" if each is None else f"{each:g} s" for each in leads])
-    yield Sheet("Orders", ("done per hour", "median lead time", "95 % within"), (row,))
+    yield Sheet("Deliveries", ("done per hour", "median lead time", "95 % within"), (row,))
     times, rows = ("lead", "queued", *USES[:4]), []
     for each in metrics["slowest_orders"]:
         causes = "; ".join(f"{cause}: {seconds:.0f} s" for cause, seconds in each["held_up_by"].items())
         rows.append((printable(each["name"]), each["state"], *[f"{each[f'{key}_s']:.0f}" for key in times], causes))
-    yield Sheet("The slowest orders, s", ("order", "state", *times, "held up by"), tuple(rows))
+    yield Sheet("The slowest deliveries, s", ("delivery", "state", *times, "held up by"), tuple(rows))
     shares = [(each["robot"], *[f"{each[use]:.0%}" for use in USES]) for each in metrics["robot_time"]]
     yield Sheet("Each robot's time", ("robot", *USES), tuple(shares))

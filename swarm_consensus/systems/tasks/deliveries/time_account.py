@@ -139,4 +139,4 @@ def account_sheets(metrics: Mapping[str, Any]) -> Iterator[Sheet]:
         if time >= 0.5
     ]
     title = f"Time account, s: robots that never wait would do this work in {metrics['needed_share']:.0%} of the time"
-    yield Sheet(title, ("use", "share", "all robots", *shown), tuple(rows))
+    yield Sheet(title, ("use", "share", "total", *shown), tuple(rows))

@@ -105,12 +105,12 @@ def test_the_time_account_covers_every_second_and_names_the_losses():
     assert totals["acting"] == pytest.approx(6.0, abs=0.5)
     assert totals["queued at zone door"] > 3.0  # the door takes that long to open
     assert totals["slowed by speed zones"] > 2 * (2.0 / 0.3 - 2.0 / 0.85)
-    assert next(account_sheets(metrics)).columns == ("use", "share", "all robots", "r0", "r1")
+    assert next(account_sheets(metrics)).columns == ("use", "share", "total", "r0", "r1")
 
 
 @pytest.mark.parametrize(
     ("stay_s", "words"),
-    [(0.0, "the zone door: about 180 of these orders"), (60.0, "the station east: about 60 of these orders")],
+    [(0.0, "the zone door: about 180 of these tasks"), (60.0, "the station east: about 60 of these tasks")],
 )
 def test_check_names_the_bottleneck(stay_s, words):
     # Each order passes the door twice, at 10 s per passage.
