@@ -57,6 +57,8 @@ class SiteMap:
         Time on the swarm's clock, s.
     needs_free_space
         Whether scans that show only known walls must be mapped too. The first call of `tile` or `window` sets it.
+    link_width
+        The narrowest gap through which the robot's links keep their line of sight, m; 0 if they need none.
     """
 
     def __init__(self, walls: Collection[Array], fence: Array, clearance: float) -> None:
@@ -68,6 +70,7 @@ class SiteMap:
         self.obstacles: dict[Key, Obstacles] = {}
         self.now = 0.0
         self.needs_free_space = False
+        self.link_width = 0.0
         self._touches = self._merges = 0
         self._merged: dict[Key, Cells | None] = {}
         self._stale: dict[Key, None] = {}  # tiles whose obstacles are out of date, oldest first

@@ -24,6 +24,7 @@ from swarm_consensus.utilities.arrays import Array
 COST_MARGIN: Final = 0.3  # m beyond the clearance, within which an obstacle makes a path more expensive
 NOTHING: Final = Obstacles(np.zeros(0, complex), np.zeros(0))
 _SLOWER: Final = 3.0  # extra cost at the clearance, where a rover has a quarter of its speed
+_TIGHT: Final = 60.0  # extra cost in a gap that links may not pass; such a gap is worth a detour of about 20 m
 _NODES: Final = round(SIDE / STEP)  # along the side of a tile
 _LEAST: Final = 0.75 * STEP  # m from a node to an obstacle, so that no diagonal move crosses a wall
 _SCATTER: Final = 0.05  # m by which noise narrows a sensed gap, since the nearest of many returns counts
@@ -177,7 +178,9 @@ class Lattice:
         weights = 1.0 + _SLOWER * np.clip((self.reach - near - shift) / COST_MARGIN, 0.0, 1.0) ** 2
         gap = np.maximum(np.abs(other - one), 1e-9)
         until = np.minimum(trusted[first], trusted[second])  # infinite between known walls
-        until = np.where(gap < 2.0 * clearance - _SCATTER * np.isfinite(until), until, 0.0)
+        scatter = _SCATTER * np.isfinite(until)
+        weights += _TIGHT * (gap < self.site.link_width - scatter)
+        until = np.where(gap < 2.0 * clearance - scatter, until, 0.0)
         too_near = distance < np.maximum(clearance - 0.5 * (STEP + _SCATTER * np.isfinite(trusted)), _LEAST)
         until = np.maximum(until, np.where(too_near.any(axis=2), trusted[too_near.argmax(axis=2)], 0.0))
         return shift * (other - one) / gap, np.where(until > 0.0, -until, weights)

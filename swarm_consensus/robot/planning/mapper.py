@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from typing import Final
 
@@ -11,6 +12,7 @@ from swarm_consensus.motion.mapping.observations import RANGE
 from swarm_consensus.motion.mapping.scan_selection import ScanSelection
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
+from swarm_consensus.motion.mapping.tiles import CELL
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.passage import padding, scan_margin
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
@@ -18,6 +20,7 @@ from swarm_consensus.motion.planning.sensed_paths import SensedPaths
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
 from swarm_consensus.utilities.arrays import Array
 
@@ -34,6 +37,7 @@ class Mapper:
         self._budget = budget
         self.site = SiteMap((), config.fence, clearance + scan_margin(config))
         self.site.needs_free_space = config.senses_walls
+        self.site.link_width = _link_width(config) if config.senses_walls else 0.0
         self._selections = [ScanSelection(self.site, model) for model in config.vehicle.scanners]
         self._back: list[SensedPaths] = []
         self._layout: object = None  # what the static layers were made from
@@ -76,6 +80,16 @@ class Mapper:
         is_held = any(limit.kind == "scan" for limit in active) and all(limit.robot is None for limit in active)
         for paths in (self.paths, *self._back):
             paths.advance(complex(x, y), changed, is_held, dead)
+
+
+def _link_width(config: AgentConfig) -> float:
+    """Return about the narrowest gap between unmapped walls through which two robots can keep a link, m.
+
+    On either side it has the link's margin, a scan's error, and a cell that is not wholly free.
+    """
+    me, error = config.roster[config.index], max(each.error for each in config.vehicle.scanners)
+    margin = sight_margin(me.reach, max(peer.reach for peer in config.roster)) + me.localisation[0]
+    return 2.0 * (margin + error + math.sqrt(2.0) * CELL)
 
 
 def _teammates(config: AgentConfig, context: TickContext, age: float) -> Array:

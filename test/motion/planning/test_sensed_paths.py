@@ -117,6 +117,20 @@ def test_a_gap_that_noise_has_narrowed_stays_open_midway_between_two_rows_of_nod
     assert walker.paths.leads(walker.here, goal)
 
 
+@pytest.mark.parametrize(
+    ("link_width", "has_door", "is_direct"), [(0.0, True, True), (1.0, True, False), (1.0, False, True)]
+)
+def test_a_gap_too_narrow_for_links_is_taken_only_without_another_way(
+    link_width: float, has_door: bool, is_direct: bool
+) -> None:
+    walker, goal = Walker(4.0, 3.5), np.array([3.5, 0.0])
+    walker.site.link_width = link_width
+    walls = wall_with_gap(0.8, 0.0, 0.0)
+    walls[1] -= shapely.box(1.0, 1.6, 2.0, 3.0) if has_door else shapely.Polygon()
+    track = walker.walk(shapely.get_parts(walls).tolist(), goal)
+    assert track.intersects(shapely.LineString([(1.55, -0.4), (1.55, 0.4)])) == is_direct
+
+
 def test_it_takes_the_middle_of_a_gap() -> None:
     wall = wall_with_gap(1.0, 1.0, 0.0)
     assert shapely.distance(Walker(4.0, 3.0).walk(wall, np.array([3.5, 0.0])), wall).min() > 0.42
