@@ -1,13 +1,15 @@
 # Every target installs what it needs into .venv, once.
-PYTHON ?= $(shell command -v python3.11 || command -v python3)
+# .python-version names the latest Python for which there are ROS 2 wheels.
+PYTHON ?= $(shell command -v python$(shell cat .python-version) || command -v python3)
 VENV := .venv
 BIN := $(VENV)/bin
 # What pip installs: the checkout in editable mode, or the path of a wheel (as in CI).
 PACKAGE := -e .
 # The physics engine: PyBullet has no wheels beyond Python 3.11, MuJoCo has.
 ENGINE = $(shell $(PYTHON) -c 'import sys; print("mujoco" if sys.version_info >= (3, 12) else "sim")')
-# ROS 2 wheels exist for x86-64 Linux only. Elsewhere `swarm run` uses the in-memory transport.
-ROS = $(if $(filter Linux-x86_64,$(shell uname -s)-$(shell uname -m)),ros)
+# ROS 2 wheels exist for x86-64 Linux only, up to that Python. Elsewhere `swarm run` uses the in-memory transport.
+HAS_WHEELS = $(shell $(PYTHON) -c 'import sys; print(sys.version_info < (3, 15))')
+ROS = $(if $(filter Linux-x86_64-True,$(shell uname -s)-$(shell uname -m)-$(HAS_WHEELS)),ros)
 STAMP := $(VENV)/.installed
 EXTRAS := $(VENV)/.extras
 RECORD := runs/clusters.jsonl
@@ -51,9 +53,9 @@ help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/'
 
 $(STAMP): $(SOURCES)
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 10) and "Python 3.10 or later is needed; 3.11 supports every extra")'
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "Python 3.11 or later is needed; 3.14 is recommended")'
 	@echo "[1/3] Creating the virtual environment $(VENV)"
-	@$(if $(ROS),:,echo "note: there are no ROS 2 wheels for this platform; robots will communicate in memory")
+	@$(if $(ROS),:,echo "note: there are no ROS 2 wheels for this platform and Python; robots will communicate in memory")
 	@$(PYTHON) -m venv $(VENV)
 	@$(BIN)/python -m pip install -qq --upgrade pip
 	@echo "[2/3] Installing dependencies, with the extras $(ROS) $(ENGINE) console"
@@ -66,6 +68,10 @@ $(EXTRAS): $(STAMP)
 	@echo "Installing the extras for tests, lint, MuJoCo and video"
 	$(call require,mujoco video test lint)
 	@touch $@
+
+# mypy reads the types of the last NumPy for Python 3.11. Those of NumPy 2.6 have so many overloads that it needs 12 minutes.
+$(VENV)/stubs/numpy: | $(STAMP)
+	@$(BIN)/python -m pip install -qq --no-compile --no-deps --target $(VENV)/stubs numpy==2.4.6
 
 $(VENV)/.docs: $(STAMP)
 	@echo "Installing the tools that build the manual"
@@ -108,10 +114,10 @@ other-seeds: $(EXTRAS) ## the tests of CI, with 1 or SWARM_SEED_OFFSET added to 
 release-test: ## everything that CI leaves out (hours; resumable; STAGES selects some)
 	.ci/release $(STAGES)
 
-lint: $(EXTRAS) ## style and types
+lint: $(EXTRAS) $(VENV)/stubs/numpy ## style and types
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
-	$(BIN)/mypy
+	PYTHONPATH=$(VENV)/stubs $(BIN)/mypy
 
 docs: $(VENV)/.docs ## build the manual into build/site; a warning is an error
 	$(BIN)/mkdocs build --strict --site-dir $(CURDIR)/build/site
@@ -120,6 +126,7 @@ bench: full ## all benchmark tables
 	$(BIN)/swarm bench
 
 figures: $(EXTRAS) ## measure the tables of docs/benchmarks.md again (up to eight hours; resumable; DATA has the data sets)
+	$(BIN)/python -m pip install -qq pybullet
 	$(BIN)/python bench/measure.py $(if $(DATA),--data $(DATA))
 
 mutants: $(EXTRAS) ## run the tests of CI against each mutant of test/mutants

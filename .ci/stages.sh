@@ -6,7 +6,7 @@ unset SWARM_COMPILED SWARM_SEED_OFFSET PYTHONPATH PYTHONDONTWRITEBYTECODE
 export CI=true SWARM_CI=1  # see test/conftest.py
 export ROS_AUTOMATIC_DISCOVERY_RANGE=LOCALHOST
 clone=$PWD
-python=$(command -v python3.11 || command -v python3)
+python=$(command -v "python$(cat .python-version)" || command -v python3)
 work=$(mktemp -d)
 declare -A background  # process of each command that `begin` has started
 trap 'wait; rm -rf "$work"' EXIT
@@ -35,7 +35,10 @@ copy_clone() {
     git -C "$clone" ls-files -z | tar -c -C "$clone" --null -T - | tar -x -C "$work/$1"
 }
 
-new_venv() { "$python" -m venv "$work/$1"; }
+# The venv `kilted` has the system's Python, as a robot does. Debian 12's is the oldest supported, and has PyBullet wheels.
+python_of() { if [ "$1" = kilted ]; then echo /usr/bin/python3; else echo "$python"; fi; }
+
+new_venv() { "$(python_of "$1")" -m venv "$work/$1"; }
 
 install_into() { "$work/$1/bin/pip" install -qq --no-compile "${@:2}"; }
 
@@ -63,17 +66,19 @@ await() {
 # Leave the processor to the tests, if they run meanwhile. Only for a command in the background.
 yield_processor() { renice -n 19 -p $BASHPID >/dev/null; }
 
-# The build is `default` or `full`.
+# Make $work/BUILD-wheel, where the build is `default` or `full`; or $work/BUILD-VENV-wheel for the Python of that venv.
 build_wheel() {
-    copy_clone "$1-source"
-    SWARM_COMPILED=$1 "$python" -m pip wheel -q --no-deps --wheel-dir "$work/$1-wheel" "$work/$1-source"
+    local name=$1${2:+-$2} builder=${2:+$work/$2/bin/python}
+    copy_clone "$name-source"
+    SWARM_COMPILED=$1 "${builder:-$python}" -m pip wheel -q --no-deps -w "$work/$name-wheel" "$work/$name-source"
 }
 
 # Install a build into a venv. A wheel is built even if compilation fails; `swarm --version` then gives the reason.
 install_wheel() {
-    local version
-    await build_wheel "$2"
-    install_into "$1" --force-reinstall --no-deps "$work/$2-wheel"/*.whl
+    local version own=
+    [ "$(python_of "$1")" = "$python" ] || own=$1
+    await build_wheel "$2" $own
+    install_into "$1" --force-reinstall --no-deps "$work/$2${own:+-$own}-wheel"/*.whl
     version=$("$work/$1/bin/swarm" --version)
     echo "$1: $version"
     [[ $version == *"compiled, $2 build"* ]]

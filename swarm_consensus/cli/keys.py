@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from swarm_consensus.errors import InputError, nearest
@@ -74,7 +74,7 @@ def _check_unused(folder: Path, names: Sequence[str], ending: str) -> None:
 def _until(identity: Identity) -> str:
     if not identity.expires:
         return "never expires"
-    return f"until {datetime.fromtimestamp(identity.expires, timezone.utc):%Y-%m-%d}"
+    return f"until {datetime.fromtimestamp(identity.expires, UTC):%Y-%m-%d}"
 
 
 def _text(lines: Sequence[str]) -> str:

@@ -7,7 +7,7 @@ import math
 import re
 import sys
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any, NoReturn
 
 from swarm_consensus.errors import nearest
@@ -81,10 +81,10 @@ def _positive(text: str, unit: str) -> float:
 def day(text: str) -> int:
     """Parse a future date into the Unix time of its start, UTC."""
     try:
-        moment = datetime.strptime(text, "%Y-%m-%d").replace(tzinfo=timezone.utc)
+        moment = datetime.strptime(text, "%Y-%m-%d").replace(tzinfo=UTC)
     except ValueError:
         raise argparse.ArgumentTypeError(f"'{text}' is not a date such as 2027-01-31") from None
-    if moment <= datetime.now(timezone.utc):
+    if moment <= datetime.now(UTC):
         raise argparse.ArgumentTypeError(f"{text} has passed, must be a future date")
     return int(moment.timestamp())
 

@@ -129,9 +129,10 @@ def places(axes: Axes, scenario: Scenario) -> None:
         axes.plot(*at, "s", mfc="none", color=BLACK, markersize=6, zorder=2.5, label=None if index else "place")
         if place.heading_rad is not None:
             start = at - length * np.array((np.cos(place.heading_rad), np.sin(place.heading_rad)))
-            axes.annotate("", tuple(at), tuple(start), arrowprops={"arrowstyle": "->", "color": BLACK, "lw": 0.8})
+            arrow = {"arrowstyle": "->", "color": BLACK, "lw": 0.8}
+            axes.annotate("", (at[0], at[1]), (start[0], start[1]), arrowprops=arrow)
         if len(scenario.places) <= MOST_ON_MAP:
-            axes.annotate(place.name, tuple(at), (5, 5), textcoords="offset points", size=7, parse_math=False)
+            axes.annotate(place.name, (at[0], at[1]), (5, 5), textcoords="offset points", size=7, parse_math=False)
 
 
 def _failed(series: Series) -> Any:

@@ -108,7 +108,7 @@ class SwarmView:
 
     def _around(self, points: Array) -> Array:
         """Return the corners of the box that shows points, (k, 3) m, from the ground up, and ends at the geofence."""
-        box = _box(points) + self._margin * np.array([(-1.0, -1.0, 0.0), (1.0, 1.0, 0.0)])
+        box: Array = _box(points) + self._margin * np.array([(-1.0, -1.0, 0.0), (1.0, 1.0, 0.0)])
         box[:, :2] = np.clip(box[:, :2], self._world[0, :2], self._world[1, :2])
         box[0, 2] = 0.0
         return box

@@ -158,7 +158,7 @@ def _peeled(links: NDArray[np.float32], groups: NDArray[np.bool_], most: int) ->
     while True:
         kept = groups & ((~groups).astype(np.float32) @ links <= most)
         if np.array_equal(kept, groups):
-            return kept
+            return np.asarray(kept)
         groups = kept
 
 

@@ -112,4 +112,4 @@ def relative_connectivity(parts: ArrayLike, count: ArrayLike) -> Array:
     (...). The result is 1 for a connected network or n <= 1, and 0 if no robot has a neighbour.
     """
     number = np.asarray(count)
-    return np.where(number > 1, (number - np.asarray(parts)) / np.maximum(number - 1, 1), 1.0)
+    return np.asarray(np.where(number > 1, (number - np.asarray(parts)) / np.maximum(number - 1, 1), 1.0))

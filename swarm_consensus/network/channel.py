@@ -160,12 +160,13 @@ class Channel:
             sizes = [len(arrivals.sender) for arrivals in due]
             batch = np.repeat(np.arange(len(due)), sizes)
             time = np.concatenate([np.broadcast_to(each.time, size) for each, size in zip(due, sizes, strict=True)])
-            sender, receiver = (np.concatenate([each[part] for each in due]) for part in (1, 2))
+            sender = np.concatenate([each.sender for each in due])
+            receiver = np.concatenate([each.receiver for each in due])
             order = np.lexsort((batch, sender, time, receiver))
             sender, receiver = sender[order], receiver[order]
             which = batch[order] * count + sender
         ends = np.searchsorted(receiver, np.arange(count + 1)).tolist()
-        source = np.array(frames, dtype=object)[which].tolist()
+        source: list[bytes] = np.array(frames, dtype=object)[which].tolist()
         received = [source[a:b] if lives else [] for a, b, lives in zip(ends, ends[1:], alive.tolist(), strict=False)]
         delivered = sum(map(len, received))
         self.pairs = np.stack((sender, receiver))

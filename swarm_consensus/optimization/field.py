@@ -71,7 +71,7 @@ class Basis:
         """Return the gradient of the field at a point (d,), per m. It points towards a source."""
         bumps = coefficients if self.blend is None else self.blend @ coefficients
         heights = self._bumps(point) * bumps
-        return np.asarray(heights @ (self.centres - point)) / self.width**2
+        return np.asarray(heights @ (self.centres - point) / self.width**2)
 
     def peak(self, coefficients: Array, steps: int = 200) -> Array:
         """Return the position (d,) of the field's maximum, by gradient ascent from the highest centre."""

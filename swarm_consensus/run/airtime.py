@@ -35,7 +35,7 @@ def forecast(scenario: Scenario) -> AirtimeForecast:
     with closing(engine.world):
         loop = TickLoop(engine)
         for tick in range(_SECONDS * rate):
-            sizes = np.array([len(output.frame) for output in loop.step() if output and output.frame])
+            sizes = np.array([len(output.frame) for output in loop.step() if output and output.frame], float)
             if tick >= rate and len(sizes) and engine.airtime is not None:
                 ticks.append([sizes.mean(), wifi.airtime(sizes).mean(), *engine.airtime])
     if len(ticks) < _WINDOWS:

@@ -363,7 +363,7 @@ def _spatial(entry: Robot, model: VehicleModel) -> Array:
 
 def _ahead(model: VehicleModel, heading: float) -> Array:
     """Return the offset from the body's centre to its setpoint at rest, (3,) m."""
-    return model.offset * np.array([np.cos(heading), np.sin(heading), 0.0])
+    return np.asarray(model.offset * np.array([np.cos(heading), np.sin(heading), 0.0]))
 
 
 def polygon(points: list[Point]) -> shapely.Polygon:

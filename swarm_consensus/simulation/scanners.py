@@ -94,8 +94,9 @@ class _Scanner:
         """Return the scan that arrives in this tick, if any. Call it in every tick."""
         if not self._under_way or self._under_way[0][0] > tick:
             return None
-        self.latest = self._under_way.popleft()[1]
-        return self.latest
+        scan: Scan = self._under_way.popleft()[1]
+        self.latest = scan
+        return scan
 
     def switch_off(self) -> None:
         self._under_way.clear()

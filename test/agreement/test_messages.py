@@ -160,8 +160,11 @@ def test_a_newer_snapshot_takes_the_place_of_one_half_arrived() -> None:
 
 
 @pytest.mark.parametrize("end", [b"", b"\xc0"])
-def test_snapshot_with_a_deeply_nested_extra_field_is_rejected(end: bytes) -> None:
-    whole = msgspec.msgpack.encode(Snapshot(7, 3, members([0]), b""))
+def test_snapshot_with_a_deeply_nested_extra_field_raises_nothing(end: bytes) -> None:
+    """From Python 3.14 on, the size of the stack decides whether the reader gets past a complete field."""
+    snapshot = Snapshot(7, 3, members([0]), b"")
+    whole = msgspec.msgpack.encode(snapshot)
     assert whole[0] == 0x94  # array of 4: with one more element, which a reader passes over
     deep = b"\x95" + whole[1:] + b"\x91" * 100_000 + end
-    assert Incoming().add(Chunk(1, 0, 1, 7, len(deep), digest_of(deep), 0, deep, 1)) is None
+    received = Incoming().add(Chunk(1, 0, 1, 7, len(deep), digest_of(deep), 0, deep, 1))
+    assert received in ((None, snapshot) if end else (None,))

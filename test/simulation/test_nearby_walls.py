@@ -5,7 +5,11 @@ import pytest
 
 from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.physics.bullet import FEW, NearbyWalls
+
+pytestmark = pytest.mark.bullet
+pytest.importorskip("pybullet")
+
+from swarm_consensus.simulation.physics.bullet import FEW, BulletWorld, NearbyWalls  # noqa: E402
 
 # a row of posts along the x axis, 1 m apart, of which the first is a no-fly zone
 POSTS = [
@@ -23,9 +27,6 @@ def test_each_solid_piece_is_handed_out_once_and_before_it_can_be_touched() -> N
 
 
 def test_rover_hits_a_wall_that_was_far_from_its_start() -> None:
-    pytest.importorskip("pybullet")
-    from swarm_consensus.simulation.physics.bullet import BulletWorld
-
     scenario = Scenario(
         file_version=1,
         name="posts",

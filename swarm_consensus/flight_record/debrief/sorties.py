@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import TypeAlias
 
 from swarm_consensus.errors import InputError
@@ -73,7 +73,7 @@ def clock_text(seconds: float) -> str:
     """Return a time of the swarm's clock as text."""
     if seconds < _UNIX_S:
         return f"{seconds:.0f} s on the swarm's clock"
-    return f"{datetime.fromtimestamp(seconds, timezone.utc):%Y-%m-%d %H:%M:%S} UTC"
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def find_sorties(sessions: Iterable[FlightSession]) -> list[RecordedSortie]:
@@ -135,13 +135,13 @@ def _seconds(option: str, text: str, day: float) -> float:
         return float(text)
     stamp = text.removesuffix("UTC").removesuffix("Z").strip()
     if stamp[2:3] == ":":
-        stamp = f"{datetime.fromtimestamp(day, timezone.utc):%Y-%m-%d} {stamp}"
+        stamp = f"{datetime.fromtimestamp(day, UTC):%Y-%m-%d} {stamp}"
     try:
         moment = datetime.fromisoformat(stamp)
     except ValueError:
         forms = "14:05, 2026-05-31T14:05:30 (both UTC), 14:05+02:00, or seconds on the swarm's clock"
         raise InputError([f"{option} is '{text}', must be a time such as {forms}"]) from None
-    return moment.replace(tzinfo=moment.tzinfo or timezone.utc).timestamp()
+    return moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
 
 
 def _swarm(header: SessionHeader) -> object:

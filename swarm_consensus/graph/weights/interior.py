@@ -138,6 +138,6 @@ def _factored(matrix: Array) -> tuple[Array, bool]:
     while True:
         matrix[diagonal] += ridge
         try:
-            return cho_factor(matrix, lower=True, check_finite=False)
+            return cho_factor(matrix, lower=True, check_finite=False)[0], True
         except np.linalg.LinAlgError:
             ridge *= 100.0

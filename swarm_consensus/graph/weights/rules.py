@@ -46,7 +46,7 @@ def max_degree(adjacency: ArrayLike) -> Array:
            [0. , 0.5, 0.5]])
     """
     links = connected_links(adjacency)
-    return links.averaging(np.full(len(links.first), 1.0 / max(links.degrees().max(initial=0), 1)))
+    return links.averaging(np.full(len(links.first), 1.0 / links.degrees().max(initial=1)))
 
 
 def best_constant(adjacency: ArrayLike) -> Array:

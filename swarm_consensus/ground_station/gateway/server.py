@@ -250,7 +250,7 @@ class GatewayServer:
             if first or lines or idle >= ALIVE_S:
                 try:
                     await asyncio.wait_for(response.write(first + b"".join(lines) or b":\n\n"), STALLED_S)
-                except asyncio.TimeoutError:
+                except TimeoutError:
                     return request.transport.abort() if request.transport else None
                 first, idle = b"", 0.0
             if not follows and cursor.after >= cursor.end:
@@ -263,7 +263,7 @@ class GatewayServer:
 async def _content_of(request: web.Request) -> dict[str, Any]:
     try:
         body = await asyncio.wait_for(request.read(), STALLED_S)
-    except (asyncio.TimeoutError, ConnectionError, web.RequestPayloadError):
+    except (TimeoutError, ConnectionError, web.RequestPayloadError):
         raise InputError(["the body has not arrived whole; repeat the request"]) from None
     return read_task_body(request.match_info["name"], body)
 

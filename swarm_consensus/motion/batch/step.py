@@ -64,7 +64,7 @@ def padded(pairs: NDArray[np.intp], robots: int) -> Near:
     order = np.argsort(source.astype(np.uint16) if robots <= _RADIX else source, kind="stable")
     source, other = source[order], other[order]
     count = np.bincount(source, minlength=robots)
-    index = np.repeat(np.arange(robots)[:, None], max(1, count.max(initial=0)), axis=1)
+    index = np.repeat(np.arange(robots)[:, None], count.max(initial=1), axis=1)
     index[source, rank_in_group(count)] = other
     return Near(index, count)
 

@@ -249,11 +249,11 @@ def _near(mask: Mask, distance: float) -> Mask:
 def _offsets(fits: Mask, sizes: NDArray[np.int32]) -> NDArray[np.intp]:
     """Return the offset of the flat index to the nearest cell that `fits` in regions of `_NOOK` cells, else 0."""
     i, j = distance_transform_edt(~fits, return_distances=False, return_indices=True) - np.indices(fits.shape)
-    return np.where(sizes >= _NOOK, i * fits.shape[1] + j, 0)
+    return np.asarray(np.where(sizes >= _NOOK, i * fits.shape[1] + j, 0))
 
 
 def _shifted(grid: NDArray[Any], offsets: NDArray[np.intp]) -> NDArray[Any]:
-    return grid.take(np.arange(grid.size).reshape(grid.shape) + offsets, mode="clip")
+    return np.asarray(grid.take(np.arange(grid.size).reshape(grid.shape) + offsets, mode="clip"))
 
 
 def _region_sizes(mask: Mask) -> Work[NDArray[np.int32]]:

@@ -34,7 +34,7 @@ def free_range(model: ScannerModel) -> float:
 def returns_of(scan: Scan) -> Points:
     """Return the ends of the beams within `RANGE`, m, the nearest last: in each cell the last one counts."""
     beams = (scan.ranges <= RANGE).nonzero()[0]
-    return scan.points().view(complex)[:, 0][beams[(-scan.ranges[beams]).argsort(kind="stable")]]
+    return np.asarray(scan.points().view(complex)[:, 0][beams[(-scan.ranges[beams]).argsort(kind="stable")]])
 
 
 def off_robots(points: Points, robots: Array, error: float) -> Points:

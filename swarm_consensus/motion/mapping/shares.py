@@ -83,7 +83,7 @@ class Shares:
             roots = roots[roots]
             yield len(roots)
         self._owners = np.where(np.isfinite(lengths), owners[roots].reshape(lengths.shape), -1)
-        return BLOCK**2 * np.bincount(self._owners.take(unknown) + 1, minlength=len(routes) + 1)[1:].astype(float)
+        return np.asarray(BLOCK**2 * np.bincount(self._owners.take(unknown) + 1, minlength=len(routes) + 1)[1:])
 
     def entries(self, routes: Sequence[Points]) -> Points:
         """Return where each route enters unknown space."""

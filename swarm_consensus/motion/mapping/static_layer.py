@@ -39,7 +39,7 @@ class StaticLayer:
         if (is_inside := self._open.contains_properly(box)) or not self._open.intersects(box):
             return np.full((TILE, TILE), 0 if is_inside else OCCUPIED, np.uint8)
         is_open = shapely.contains_xy(self._open, west + _CENTRES[0], south + _CENTRES[1])
-        return np.where(is_open, 0, OCCUPIED).astype(np.uint8)
+        return np.asarray(np.where(is_open, 0, OCCUPIED), np.uint8)
 
     def _outline(self, key: Key) -> Points:
         """Return points at most one cell apart along the walls and the fence within a tile."""

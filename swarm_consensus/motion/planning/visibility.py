@@ -119,7 +119,7 @@ class Triangles:
         there, back = self.start * count + self.end, self.end * count + self.start
         order = np.argsort(there)
         found = np.minimum(np.searchsorted(there, back, sorter=order), len(there) - 1)
-        return np.where(there[order[found]] == back, order[found], -1)
+        return np.asarray(np.where(there[order[found]] == back, order[found], -1))
 
 
 class _Views(NamedTuple):

@@ -156,7 +156,7 @@ class ZoneLayout:
 
     def leeway(self, place: Array) -> Array:
         """Return `against` for a segment from or to a place, (2,) m: more for the lanes that it is in."""
-        return np.where(shapely.contains_xy(self.regions.shapes[self._lanes], *place), REVERSING, ACROSS)
+        return np.asarray(np.where(shapely.contains_xy(self.regions.shapes[self._lanes], *place), REVERSING, ACROSS))
 
     def _against(self, steps: Array, shares: Array) -> Array:
         """Return how far each segment runs against each lane, m."""

@@ -200,7 +200,7 @@ class LinkState:
 
     def _places(self) -> Array:
         """Return the anchors of all robots, (n, 3) m; NaN if unknown."""
-        return 0.001 * np.array([claim.anchor or (math.nan,) * 3 for claim in self._claims], dtype=float)
+        return np.asarray(0.001 * np.array([claim.anchor or (math.nan,) * 3 for claim in self._claims], dtype=float))
 
 
 def _per_frame(width: int, anchored: bool) -> int:

@@ -12,7 +12,6 @@ from numpy.typing import NDArray
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.utilities.arrays import Array
 
 CONTRADICTED: Final = 0.2  # share of the beams that reach a known wall; a few may pass through glass or an open door
 _FEWEST: Final = 0.04  # share of a full turn that these beams must cover
@@ -55,7 +54,7 @@ class ScanMatch:
         is_seen = ~self._hit(np.full(len(ranges), origin), origin + near * ahead, height)
         return int((reaches & is_seen).sum()), int((passes & is_seen).sum())
 
-    def _hit(self, starts: Array, ends: Array, height: float) -> NDArray[np.bool_]:
+    def _hit(self, starts: NDArray[np.complex128], ends: NDArray[np.complex128], height: float) -> NDArray[np.bool_]:
         """Return which segments, between complex points in m, meet a known wall that is higher than `height`, m."""
         points = np.stack((starts, ends), axis=1)
         lines, walls = self._walls().query(shapely.linestrings(points.real, points.imag), predicate="intersects")

@@ -225,9 +225,9 @@ def run(arguments: list[str]) -> None:
             node.gnss_clock = GnssClock(given.get("time_socket", ""))
             if camera := given.get("camera", True):
                 node.drive_camera()
-            used = {"robot": robot, "system": lambda: link.system, "level": task.level, "backup": str(backup)}
+            used: dict[str, Any] = {"robot": robot, "system": lambda: link.system, "level": task.level}
             used |= {"configure": task.configure and not restores, "restore": restores, "camera": camera}
-            used |= {"time_socket": given.get("time_socket", "")}
+            used |= {"backup": str(backup), "time_socket": given.get("time_socket", "")}
             offer_parameters(node, PARAMETERS, given | used)
             loop = EventLoop(node)
             try:

@@ -702,7 +702,7 @@ def _serve(params: RobotParameters) -> None:
         node.emulate(radio_emulator(scenario, agent.config.index))
         for text in emulation_warnings(scenario):
             node.get_logger().warning(text)
-    used = values_in_force(params, agent.config) | {"stamped": node.is_stamped}
+    used: dict[str, Any] = values_in_force(params, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=params.seal == "simulated")
     if params.is_real:
         assert node.link is not None

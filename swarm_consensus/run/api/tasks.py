@@ -94,18 +94,18 @@ class TaskRequests:
     def submit(self, content: Mapping[str, Any]) -> Mapping[str, Any]:
         """Queue a task, and return it as plain values."""
         try:  # tuples and arrays become lists
-            content = msgspec.json.decode(msgspec.json.encode(content, enc_hook=lambda each: each.tolist()))
+            plain: Mapping[str, Any] = msgspec.json.decode(msgspec.json.encode(content, enc_hook=lambda x: x.tolist()))
         except (*UNREADABLE, TypeError, AttributeError) as error:
             raise InputError([f"a task must be a dictionary of text, numbers and lists: {error}"]) from None
         validator, board = self._validator, self._board
-        spec = validator.spec(content)
+        spec = validator.spec(plain)
         task = validator.parse(spec)
         if any(each.name == task.name for each in self._loop.engine.scenario.tasks):
             raise InputError([f"the name {task.name!r} is that of a task in the world file; choose another"])
         if why := board.objection(task, [each.task for each in self._pending if each.task is not None]):
             raise InputError([why])
         self._pending.append(_TaskRequest(task.name, spec, task))
-        return content
+        return plain
 
     def cancel(self, name: str) -> None:
         unsent = [each for each in self._pending if each.name == name and each.task is not None]

@@ -60,8 +60,7 @@ class HiddenObjects:
         offsets = offsets[np.abs(offsets) < least + _FASTEST * (scan.time - self._time)]
         depths = np.arange(least - _GRAIN, 0.5 * least, -_GRAIN)
         points = here + np.outer(np.exp(1j * np.angle(offsets)), depths).ravel()
-        on_grid: _Points = _GRAIN * np.round(points / _GRAIN)
-        return on_grid
+        return np.asarray(_GRAIN * np.round(points / _GRAIN))
 
     def _is_inside(self, scan: Scan, returns: _Points, known: shapely.Geometry) -> NDArray[np.bool_]:
         """Return which returns are in the known space, even with an error across their beams."""

@@ -136,7 +136,7 @@ def first_entry(view: ScanView) -> int:
 
 
 def _corners(view: ScanView) -> NDArray[np.complex128]:
-    return np.array(list(view.xs)) + 1j * np.array(list(view.ys))
+    return np.asarray(np.array(list(view.xs)) + 1j * np.array(list(view.ys)))
 
 
 def _ranges(corners: NDArray[np.complex128]) -> bytes | None:

@@ -103,7 +103,7 @@ def _tree_warnings(adjacencies: Array, names: Sequence[str]) -> Iterator[str]:
     reach = influence(adjacencies)
     strangers = np.argwhere(reach @ reach.T == 0.0)
     if len(strangers):
-        first, second = (names[index] for index in strangers[0])
+        first, second = (names[index] for index in strangers[0].tolist())
         yield (
             f"mission.graph has no spanning tree: no robot's state reaches both {first} and {second}, so they need not "
             "agree; add an edge between them, unless that is intended, as with several leaders"

@@ -169,7 +169,7 @@ class KinematicWorld:
         first, second = self._clearance.pairs
         near = np.flatnonzero(self._clearance.between(position) <= 0.0)
         alive = self._power[first[near]] | self._power[second[near]]
-        pairs = [(first[p], second[p]) for p in near[alive]]
+        pairs = [(first.item(p), second.item(p)) for p in near[alive].tolist()]
         return {(self._names[i], self._names[j]) for i, j in pairs if self._overlap(i, j, position, step)}
 
     def _overlap(self, first: int, second: int, position: Array, step: int) -> bool:

@@ -23,8 +23,7 @@ try:
     from swarm_consensus.simulation.physics.mujoco_model import build
 except ImportError:
     raise SwarmError(
-        "the MuJoCo world needs mujoco: pip install mujoco with Python 3.11 or later, or use --physics "
-        "pybullet or kinematic"
+        "the MuJoCo world needs mujoco: pip install mujoco, or use --physics pybullet or kinematic"
     ) from None
 if int(mujoco.__version__.partition(".")[0]) < _OLDEST:  # older versions define `gap` differently
     raise SwarmError(

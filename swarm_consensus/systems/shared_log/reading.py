@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 import msgspec
@@ -269,7 +269,7 @@ def when(number: int) -> str:
     """Format an occurrence: a simulation second, a UTC time, or the number of a conditional occurrence."""
     if number < REAL:
         return str(number)
-    return datetime.fromtimestamp(trigger.second_of(number), timezone.utc).strftime("%Y-%m-%d %H:%M:%S UTC")
+    return datetime.fromtimestamp(trigger.second_of(number), UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
 
 
 def _describe_permit(request: semaphore.Request, names: Sequence[str], rate: int) -> str:

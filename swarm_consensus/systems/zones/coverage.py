@@ -103,7 +103,7 @@ class ZoneCoverage:
         if not self._access_points or self._missed // self._attempt % 2 == 0:
             return last
         nearest = np.array(min(self._access_points, key=lambda point: math.dist(point, last)))
-        return last + (nearest - last) * _DEEPER / max(math.dist(nearest, last), _DEEPER)
+        return np.asarray(last + (nearest - last) * _DEEPER / max(math.dist(nearest, last), _DEEPER))
 
     def _keep(self, context: TickContext, touched: set[int]) -> None:
         """Keep each zone until the log has committed a renewal that the robot proposed after it had left."""

@@ -49,7 +49,8 @@ class SurveyJudge(KindJudge):
         truth, position = self._truths[report.number], record.truth.position[robot]
         truth.coverage.add(robot, position, report.activity == "surveying")
         if any(each.robot == robot for each in record.observed(TruePicture)):
-            truth.pictures.append((robot, *position[:2].tolist(), heading_of(record.truth.orientation[robot])))
+            x, y = position[:2].tolist()
+            truth.pictures.append((robot, x, y, heading_of(record.truth.orientation[robot])))
         return {}
 
     def is_done(self, number: int, lost: Container[int]) -> bool:

@@ -69,4 +69,4 @@ class OverlapGrid:
 
     def image(self) -> NDArray[np.uint8]:
         """Return the pictures that show each point, southern row first; 0 where the overlap is less than requested."""
-        return np.where(self._wanted, np.maximum(self._counts, 1) * self._has_overlap, OUTSIDE).astype(np.uint8)
+        return np.asarray(np.where(self._wanted, np.maximum(self._counts, 1) * self._has_overlap, OUTSIDE), np.uint8)

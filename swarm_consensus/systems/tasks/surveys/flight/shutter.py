@@ -18,7 +18,7 @@ _PENDING = 64  # most triggers that await their confirmation; with more, the old
 
 def picture_counts(lengths: Array, interval: float) -> Array:
     """Return the number of pictures on lanes of these lengths, m. Each stands for half an `interval` to either side."""
-    return np.floor(lengths / interval + 0.5).astype(int) + 1
+    return np.asarray(np.floor(lengths / interval + 0.5).astype(int) + 1)
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import filecmp
 import re
 import struct
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from itertools import islice
 from pathlib import Path
 
@@ -56,7 +56,7 @@ def _taken_at(path: Path) -> Stamp | None:
     try:
         with Image.open(path) as image:
             tags = image.getexif().get_ifd(_EXIF)
-        time = datetime.strptime(tags[_TAKEN].strip("\0 "), "%Y:%m:%d %H:%M:%S").replace(tzinfo=timezone.utc)
+        time = datetime.strptime(tags[_TAKEN].strip("\0 "), "%Y:%m:%d %H:%M:%S").replace(tzinfo=UTC)
     except (OSError, KeyError, ValueError, TypeError, AttributeError, struct.error, Image.DecompressionBombError):
         return None
     fraction = str(tags.get(_FRACTION, "")).strip("\0 ")

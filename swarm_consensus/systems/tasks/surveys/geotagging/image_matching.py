@@ -188,7 +188,7 @@ def _fitted(candidate: _Candidate, triggers: Array, card: ImageTimes) -> list[_C
     density = best.densities[best.is_likely].sum() * (1.0 - 1.0 / max(pairs, 1))  # the offset fits one pair exactly
     evidence = _STATED if candidate.stated else _resemblance(triggers, pairs, images, density)
     is_trusted = stretch.is_complete and pairs >= min(0.75 * len(triggers), _ENOUGH)
-    is_trusted = is_trusted and strays <= 1.0 + 2.0 * _FAULTY * pairs and best.densities.mean() > _POOR
+    is_trusted = is_trusted and strays <= 1.0 + 2.0 * _FAULTY * pairs and float(best.densities.mean()) > _POOR
     return [
         _Candidate(candidate.flight, stretch, evidence + score, fit, is_trusted)
         for fit, score in zip(fits, scores.tolist(), strict=True)

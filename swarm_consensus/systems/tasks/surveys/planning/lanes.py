@@ -185,7 +185,7 @@ class Lanes:
         wanted = _overlap(1, rows.inside(rows.shape), obstacles[:, ::-1])
         flown = flown + np.multiply((-1, 1), round(0.5 * self.swath / _MM))
         covered = _overlap(2, wanted, _overlap(1, flown - _LINE, flown, flown + _LINE))
-        return float(np.diff(covered).sum() / max(np.diff(wanted).sum(), 1))
+        return float(np.diff(covered).sum() / max(int(np.diff(wanted).sum()), 1))
 
     def _ways(self, starts: Array, ends: Array) -> Array:
         """Estimate the lengths of the ways between points, m."""
@@ -285,7 +285,7 @@ class _LaneRows:
         line = np.arange(len(edge)) + (last - (last - first).cumsum())[edge]
         share = (line + np.array([[-2.0], [2.0]]) * reach - y[edge]) / np.where(v == y, 1e-12, v - y)[edge]
         along = np.rint(x[edge] + share.clip(0.0, 1.0) * (u - x)[edge]).clip(0, _LINE // 2).astype(np.int64)
-        return np.sort(along + _LINE * line, axis=0).T
+        return np.asarray(np.sort(along + _LINE * line, axis=0).T)
 
     def inside(self, shape: shapely.Geometry) -> Stretches:
         """Return the stretches of all lines that are inside a shape."""
