@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import select
 import signal
 import socket
 import subprocess
@@ -28,6 +27,7 @@ from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.scenario.disks import wipe_folder
 
 GRACE_S = 3.0  # s, between SIGTERM and SIGKILL, for all children together
+_POLL_S = 0.005
 _FORK_SERVER = (sys.executable, "-m", "swarm_consensus.ros.sim.fork_server")
 
 
@@ -116,7 +116,7 @@ class Children(ProcessManager):
             os.kill(child.pid, signal.SIGTERM)
         deadline = time.monotonic() + GRACE_S
         for child in children:
-            if not _ends(child.pid, max(0.0, deadline - time.monotonic())):
+            if not _ends(child.pid, deadline):
                 os.killpg(child.pid, signal.SIGKILL)
             os.waitpid(child.pid, 0)
             child.output.close()
@@ -125,13 +125,16 @@ class Children(ProcessManager):
         self._server_output.close()
 
 
-def _ends(pid: int, timeout: float) -> bool:
-    """Wait for a child to exit, and return whether it did within `timeout` s."""
-    handle = os.pidfd_open(pid)
-    try:
-        return bool(select.select([handle], [], [], timeout)[0])
-    finally:
-        os.close(handle)
+def _ends(pid: int, deadline: float) -> bool:
+    """Wait for a child to exit, without reaping it, and return whether it did by a monotonic time, s.
+
+    It polls, because portable builds of Python have no ``os.pidfd_open``.
+    """
+    while os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:
+        if time.monotonic() >= deadline:
+            return False
+        time.sleep(_POLL_S)
+    return True
 
 
 def _environment() -> dict[str, str]:

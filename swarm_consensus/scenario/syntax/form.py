@@ -66,6 +66,8 @@ def spell(value: Any) -> str:
     if isinstance(value, bool):
         return str(value).lower()
     try:
+        if isinstance(value, int):
+            str(value)  # newer versions of reprlib would describe the object instead
         return reprlib.repr(value)
     except ValueError:  # Python refuses to format integers of more than 4300 digits
         return "a number too long to show"

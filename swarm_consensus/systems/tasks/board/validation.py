@@ -66,7 +66,8 @@ class TaskValidator:
         _refuse(problem.replace("tasks[0]", path, 1) for problem in metres.problems)
         _refuse(form_problems(metres.content["tasks"][0], _SPEC, path))
         places = [{"name": each.name, "at_m": list(each.at_m)} for each in self._scenario.places]
-        located = deepcopy(metres.content["tasks"][0])
+        # The user's data may be nested deeper than deepcopy can follow, and has no places to locate.
+        located = {key: each if key == "data" else deepcopy(each) for key, each in metres.content["tasks"][0].items()}
         _refuse(each.replace("tasks[0]", path, 1) for each in locate({"places": places, "tasks": [located]}).values())
         return msgspec.convert(located, TaskSpec)
 
