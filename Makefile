@@ -89,7 +89,7 @@ compile: $(STAMP) ## compile again, after an edit of a compiled module
 	$(build)
 
 full: export SWARM_COMPILED ?= full
-full: $(EXTRAS) ## optimise all compiled modules, for faster simulations (some minutes, once)
+full: $(EXTRAS) ## compile with more optimisation, for benchmarks (some minutes, once)
 	@$(BIN)/swarm --version | grep -q 'full build' || $(MAKE) --no-print-directory compile
 
 test: $(EXTRAS) ## the quick tests (about 3 minutes)

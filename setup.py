@@ -1,7 +1,7 @@
 """Build steps that setup.cfg cannot express: mypyc compilation, and the files that make this a ROS package.
 
-``SWARM_COMPILED`` selects the build: ``full`` optimises every compiled module, ``0`` compiles nothing, and the default
-optimises only the inner loops. All three give bit-identical results.
+``SWARM_COMPILED`` selects the build: ``full`` optimises more than the default and takes longer, and ``0`` compiles
+nothing. All three give bit-identical results.
 
 pip ignores ``install_scripts``, so the executables that ``ros2 run`` and launch files look for are installed into
 ``lib/swarm_consensus`` as data files: shell scripts that start each node with the installation's Python.
@@ -23,121 +23,109 @@ from setuptools.command.build_ext import build_ext
 HERE = Path(__file__).parent
 PACKAGE = HERE / "swarm_consensus"
 # The modules that run in every tick of a robot or a simulated body: typed Python that mypyc translates to C.
-# Every build optimises the inner loops (searches, scan geometry and frame decoding), because they set the longest tick.
-# The modules in which an ordinary tick spends most time count among them.
-INNER_LOOPS = (
-    "utilities/arrays.py",
-    "motion/behaviours/common/flock.py",
-    "motion/planning/edge_grid.py",
-    "motion/planning/lattice_search.py",
-    "motion/planning/routes.py",
-    "network/decoded_frame.py",
-    "network/frame_compact.py",
-    "network/inbox.py",
-    "network/mesh.py",
-    "network/mesh_density.py",
-    "robot/agent.py",
-    "robot/guidance/arbiter.py",
-    "robot/guidance/guidance.py",
-    "robot/guidance/mission.py",
-    "robot/guidance/sources.py",
-    "robot/peers/link_state.py",
-    "robot/peers/neighbours.py",
-    "robot/peers/relay_schedule.py",
-    "robot/peers/state_relay.py",
-    "robot/planning/lazy_situation.py",
-    "robot/planning/navigation.py",
-    "robot/plugins/components.py",
-    "robot/radio/frame_builder.py",
-    "robot/radio/transceiver.py",
-    "robot/radio/world_check.py",
-    "robot/sortie/control.py",
-    "robot/status.py",
-    "robot/stops.py",
-    "robot/tick_context.py",
-    "robot/tracking/body.py",
-    "robot/tracking/following.py",
-    "robot/tracking/response_monitor.py",
-    "robot/tracking/tracking.py",
-    "run/rl/batch_world.py",
-    "run/rl/observation.py",
-    "safety/advertisements.py",
-    "safety/constraints.py",
-    "safety/filter.py",
-    "safety/gate.py",
-    "safety/known_places.py",
-    "safety/lease.py",
-    "safety/obstacles.py",
-    "safety/peer_table.py",
-    "safety/sensing/mapped_walls.py",
-    "safety/sensing/memory.py",
-    "safety/sensing/outline.py",
-    "safety/sensing/sectors.py",
-    "safety/sensing/view.py",
-    "safety/shield.py",
-    "safety/span.py",
-    "safety/topology_control.py",
-    "safety/travel.py",
-    "simulation/physics/point_bodies.py",
-    "simulation/rays.py",
-    "systems/right_of_way/reservations.py",
-    "systems/right_of_way/roadmap.py",
-    "systems/right_of_way/search.py",
-    "systems/right_of_way/sensed_roadmap.py",
-)
 COMPILED = (
-    *INNER_LOOPS,
     "motion/batch/filtering.py",
+    "motion/behaviours/common/flock.py",
     "motion/behaviours/loading.py",
     "motion/behaviours/rendezvous.py",
     "motion/deadlock/homotopy.py",
     "motion/deadlock/right_hand_rule.py",
     "motion/deadlock/time_slicing.py",
     "motion/planning/budget.py",
+    "motion/planning/edge_grid.py",
     "motion/planning/kept_corner.py",
+    "motion/planning/lattice_search.py",
     "motion/planning/overflight.py",
     "motion/planning/path_planner.py",
     "motion/planning/progress.py",
+    "motion/planning/routes.py",
     "motion/potential.py",
+    "network/decoded_frame.py",
+    "network/frame_compact.py",
+    "network/inbox.py",
+    "network/mesh.py",
+    "network/mesh_density.py",
     "robot/active_orders.py",
     "robot/admission/interface.py",
     "robot/admission/roll_call.py",
     "robot/admission/start_up.py",
+    "robot/agent.py",
     "robot/guidance/airspace.py",
+    "robot/guidance/arbiter.py",
     "robot/guidance/deadlock.py",
+    "robot/guidance/guidance.py",
+    "robot/guidance/mission.py",
     "robot/guidance/running_behaviour.py",
+    "robot/guidance/sources.py",
     "robot/guidance/trip.py",
     "robot/guidance/yield_requests.py",
     "robot/parts.py",
+    "robot/peers/link_state.py",
+    "robot/peers/neighbours.py",
+    "robot/peers/relay_schedule.py",
+    "robot/peers/state_relay.py",
     "robot/planning/geofence.py",
+    "robot/planning/lazy_situation.py",
+    "robot/planning/navigation.py",
     "robot/planning/progress_monitor.py",
+    "robot/plugins/components.py",
+    "robot/radio/frame_builder.py",
     "robot/radio/link_security.py",
+    "robot/radio/transceiver.py",
+    "robot/radio/world_check.py",
     "robot/roles.py",
+    "robot/sortie/control.py",
     "robot/sortie/fault_timers.py",
     "robot/sortie/landing.py",
     "robot/sortie/life_cycle.py",
     "robot/sortie/pad.py",
     "robot/sortie/vehicle_monitor.py",
+    "robot/status.py",
+    "robot/stops.py",
+    "robot/tick_context.py",
+    "robot/tracking/body.py",
+    "robot/tracking/following.py",
     "robot/tracking/odometry_checks.py",
     "robot/tracking/pass_through.py",
+    "robot/tracking/response_monitor.py",
     "robot/tracking/stall_monitor.py",
+    "robot/tracking/tracking.py",
+    "run/rl/batch_world.py",
+    "run/rl/observation.py",
+    "safety/advertisements.py",
     "safety/base_case.py",
     "safety/blind_landing.py",
     "safety/census.py",
     "safety/clearances.py",
+    "safety/constraints.py",
     "safety/corridor.py",
     "safety/cylinder.py",
+    "safety/filter.py",
+    "safety/gate.py",
+    "safety/known_places.py",
+    "safety/lease.py",
     "safety/link_maintenance.py",
     "safety/links.py",
     "safety/liveness.py",
     "safety/lost_robots.py",
     "safety/margins.py",
+    "safety/obstacles.py",
+    "safety/peer_table.py",
+    "safety/quorum.py",
+    "safety/sensing/mapped_walls.py",
+    "safety/sensing/memory.py",
+    "safety/sensing/outline.py",
     "safety/sensing/people.py",
     "safety/sensing/perception.py",
+    "safety/sensing/sectors.py",
+    "safety/sensing/view.py",
     "safety/separation.py",
-    "safety/quorum.py",
+    "safety/shield.py",
+    "safety/span.py",
+    "safety/topology_control.py",
     "safety/tracking_monitor.py",
     "safety/trail.py",
+    "safety/travel.py",
     "safety/wall_margin.py",
     "safety/walls.py",
     "simulation/measuring.py",
@@ -148,20 +136,27 @@ COMPILED = (
     "simulation/physics/inertia.py",
     "simulation/physics/mujoco_motors.py",
     "simulation/physics/multirotor.py",
+    "simulation/physics/point_bodies.py",
     "simulation/physics/rover.py",
     "simulation/physics/wind.py",
+    "simulation/rays.py",
     "systems/right_of_way/plan_field.py",
-    "systems/right_of_way/radio_coverage.py",
     "systems/right_of_way/priorities.py",
-    "systems/right_of_way/trajectory.py",
+    "systems/right_of_way/radio_coverage.py",
     "systems/right_of_way/ranking.py",
+    "systems/right_of_way/reservations.py",
+    "systems/right_of_way/roadmap.py",
+    "systems/right_of_way/search.py",
+    "systems/right_of_way/sensed_roadmap.py",
+    "systems/right_of_way/trajectory.py",
     "systems/tasks/worker/parking.py",
     "systems/tasks/worker/resting.py",
     "systems/tasks/worker/worker.py",
+    "utilities/arrays.py",
 )
 BUILD = {"0": "none", "full": "full"}.get(os.environ.get("SWARM_COMPILED", ""), "default")
-# Optimisation of the inner loops, and of the other modules. Those mostly call CPython and gain little from it.
-LEVELS = ("-O2", "-O2") if BUILD == "full" else ("-O1", "-O0")
+# Never -O0: it leaves CPython's reference counting out of line, and a delivery then costs a tenth more.
+OPTIMISATION = "-O2" if BUILD == "full" else "-O1"
 UNIT_BYTES = 2_000_000  # of C code per compiler process; bounds its memory
 NODES = {  # executable: its package below swarm_consensus.ros
     "crazyflie_node": "drivers",
@@ -230,18 +225,19 @@ class Compile(build_ext):
             return
         library, *loaders = self.extensions
         folders = [*library.include_dirs, "build/swarm_consensus"]
-        options = ["-g0", "-w", "-ffp-contract=off"]  # no fused multiply-add: identical results on all processors
+        options = [OPTIMISATION, "-g0", "-w"]
+        options += ["-ffp-contract=off"]  # no fused multiply-add: identical results on all processors
         options += ["-fvisibility=hidden"]  # functions call each other directly
         if BUILD == "default":  # GCC collects garbage sooner, which saves 40 % of its memory
             options += ["--param=ggc-min-heapsize=32768", "--param=ggc-min-expand=30"]
         options += ["-include", str(cold_header(Path(library.include_dirs[0], "CPy.h")))]
 
-        def compile_unit(source: str, level: str) -> str:
-            return self.compiler.compile([source], self.build_temp, None, folders, extra_postargs=[*options, level])[0]
+        def compile_unit(source: str) -> str:
+            return self.compiler.compile([source], self.build_temp, None, folders, extra_postargs=options)[0]
 
         found = units(library.sources)
         with ThreadPoolExecutor(min(os.cpu_count() or 1, 4)) as pool:
-            library.sources, library.extra_objects = [], list(pool.map(compile_unit, found, found.values()))
+            library.sources, library.extra_objects = [], list(pool.map(compile_unit, found))
         self.build_extension(library)
         # A loader is one function, named after the last part of its module's name. Where those differ, one file can
         # hold them all, and copying it is much faster than compiling each.
@@ -274,19 +270,17 @@ def extensions() -> list[Extension]:
     return mypycify([*checks, *sources], opt_level="2", multi_file=True, group_name="swarm_consensus.robot")
 
 
-def units(sources: list[str]) -> dict[str, str]:
-    """Join C files into translation units, and return the optimisation level of each unit.
+def units(sources: list[str]) -> list[str]:
+    """Join C files into translation units, and return their paths.
 
     Every unit parses the same headers, which takes as long as compiling a typical module.
     """
-    inner = tuple(f"___{path.removesuffix('.py').replace('/', '___')}.c" for path in INNER_LOOPS)
-    groups: dict[tuple[int, int], list[str]] = {}
-    sizes = [0, 0]
+    groups: dict[int, list[str]] = {}
+    size = 0
     for source in sources:
-        kind = 1 if "__native" in source and not source.endswith(inner) else 0  # mypyc's runtime is an inner loop
-        groups.setdefault((kind, sizes[kind] // UNIT_BYTES), []).append(source)
-        sizes[kind] += os.path.getsize(source)
-    return {join(f"unit_{kind}_{n}", group): LEVELS[kind] for (kind, n), group in sorted(groups.items())}
+        groups.setdefault(size // UNIT_BYTES, []).append(source)
+        size += os.path.getsize(source)
+    return [join(f"unit_{number}", group) for number, group in groups.items()]
 
 
 def join(name: str, sources: list[str]) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from swarm_consensus import compiled
 from swarm_consensus.run.options import Options
 
 LONG_S: Final = 60.0  # s of wall time, from which that is worth a note
@@ -33,6 +32,5 @@ def _cheaper(options: Options) -> list[str]:
         "--transport memory, with the same results": options.transport == "dds",
         "--physics kinematic, without rigid bodies": options.physics != "kinematic" and not is_shown,
         "leave out --gui and --video": is_shown,
-        "'make full' in the checkout, with the same results": "full build" not in compiled.BUILD,
     }
     return [offer for offer, applies in offers.items() if applies]

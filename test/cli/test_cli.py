@@ -250,15 +250,11 @@ def test_failing_run_exits_with_1(world: Path, tmp_path: Path) -> None:
     assert status("run", str(world), *MEMORY, "--out", str(tmp_path / "out")) == 1
 
 
-@pytest.mark.parametrize(
-    ("build", "long_s", "is_named"),
-    [("compiled, default build", 0, True), ("compiled, default build", 1e9, False), ("compiled, full build", 0, False)],
-)
-def test_only_a_long_run_on_a_slower_build_names_the_full_build(world, capsys, monkeypatch, build, long_s, is_named):
-    monkeypatch.setattr("swarm_consensus.compiled.BUILD", build)
+@pytest.mark.parametrize(("long_s", "has_note"), [(0, True), (1e9, False)])
+def test_only_a_long_sweep_says_how_long_it_takes(world, capsys, monkeypatch, long_s, has_note):
     monkeypatch.setattr("swarm_consensus.run.duration.LONG_S", long_s)
     assert status("sweep", str(world), "--seeds", "1..2", "--jobs", "1") == 0
-    assert ("make full" in capsys.readouterr().out) == is_named
+    assert ("this sweep will take about" in capsys.readouterr().out) == has_note
 
 
 def test_an_occupied_run_folder_is_refused(world: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

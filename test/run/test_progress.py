@@ -90,7 +90,6 @@ def test_on_80_columns_nothing_is_cut_off(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 def test_a_long_run_says_at_its_start_how_long_it_takes_and_what_is_faster(monkeypatch):
-    monkeypatch.setattr("swarm_consensus.compiled.BUILD", "compiled, full build")
     options = Options("pair", transport="dds", physics="kinematic")
     first, *others = shown(monkeypatch, terminal=False, pace=0.5, options=options)[0].splitlines()
     # 600 ticks of 0.5 s

@@ -65,7 +65,6 @@ def test_completion_order_changes_nothing() -> None:
 def test_a_sweep_logs_its_progress_and_says_early_how_long_it_takes(monkeypatch):
     told, wall = io.StringIO(), [0.0]
     monkeypatch.setattr(progress.time, "monotonic", lambda: wall[0])
-    monkeypatch.setattr("swarm_consensus.compiled.BUILD", "compiled, full build")
 
     def runs():
         for seed in range(100):

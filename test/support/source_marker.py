@@ -28,8 +28,7 @@ def _compiled_modules() -> frozenset[str]:
     """Read ``COMPILED`` from setup.py, so that both forms of the package select the same tests."""
     setup = ast.parse((Path(__file__).parents[2] / "setup.py").read_text(encoding="utf-8"))
     assigned = {ast.unparse(node.targets[0]): node.value for node in setup.body if isinstance(node, ast.Assign)}
-    nodes = [node for name in ("INNER_LOOPS", "COMPILED") for node in ast.walk(assigned[name])]
-    paths = [str(node.value) for node in nodes if isinstance(node, ast.Constant)]
+    paths = ast.literal_eval(assigned["COMPILED"])
     return frozenset(f"swarm_consensus.{path.removesuffix('.py').replace('/', '.')}" for path in paths)
 
 

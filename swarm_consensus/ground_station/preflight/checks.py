@@ -265,7 +265,7 @@ def _tick(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     took, period = measured.longest_tick or 0.0, 1.0 / config.rate
     if took > period:
         text = f"a tick took {1e3 * took:.0f} ms, must stay below the period, {1e3 * period:.0f} ms"
-        repair = "stop other programs, install the full build (see 'swarm --version'), or lower control.rate_hz"
+        repair = "stop other programs, or lower control.rate_hz"
         yield Problem("tick", f"{text}: {repair}", red=took > DEADMAN_S)
     if measured.uncompiled:
         repair = "see 'Builds' in docs/installation.md"
