@@ -104,6 +104,7 @@ def test_empty_text_is_reported(text: str) -> None:
         ("range_m: 4.0", "range_m: 1e7", "radio.range_m is 10000000.0, must be at most 1000000 (line 5)"),
         ("range_m: 4.0", "range_m: 1" + "0" * 400, "radio.range_m is 1000"),
         ("range_m: 4.0", "range_m: 0x1" + "0" * 9000, "radio.range_m is a number too long to show, must be at most"),
+        ("range_m: 4.0", "range_m: [0x1" + "0" * 9000 + "]", "radio.range_m is [a number too long to show], must be"),
         ("loss: 0.1", "loss: 1.1", "radio.loss is 1.1, must be at most 1 (line 6)"),
         ("loss: 0.1", "loss: -0.1", "radio.loss is -0.1, must be at least 0 (line 6)"),
         ("count: 2", "count: 0", "robots[1].count is 0, must be at least 1 (line 11)"),

@@ -65,12 +65,16 @@ def spell(value: Any) -> str:
         return "empty"
     if isinstance(value, bool):
         return str(value).lower()
-    try:
-        if isinstance(value, int):
-            str(value)  # newer versions of reprlib would describe the object instead
-        return reprlib.repr(value)
-    except ValueError:  # Python refuses to format integers of more than 4300 digits
-        return "a number too long to show"
+    return _Shortener().repr(value)
+
+
+class _Shortener(reprlib.Repr):
+    def repr_int(self, x: int, level: int) -> str:
+        try:
+            str(x)
+        except ValueError:  # Python refuses to format integers of more than 4300 digits
+            return "a number too long to show"
+        return super().repr_int(x, level)
 
 
 def problems(value: Any, kind: inspect.Type, path: str) -> Iterator[str]:  # noqa: PLR0912 - one case for each type
