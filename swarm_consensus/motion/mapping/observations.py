@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import math
+import mmap
 from itertools import product
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 import shapely
-from numpy.typing import NDArray
+from numpy.typing import DTypeLike, NDArray
 
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
 from swarm_consensus.safety.sensing.scan import Scan
@@ -47,6 +48,15 @@ def off_robots(points: Points, robots: Array, error: float) -> Points:
     return np.asarray(points[(np.abs(offset - share * along) > robots[:, 4] + error).all(axis=1)])
 
 
+def _reserved(dtype: DTypeLike) -> NDArray[Any]:
+    """Return zeros for the cells of `MOST_TILES` tiles, which take memory only once they are written.
+
+    An array that grows would be copied within one tick. `np.zeros` writes all of a block that the heap has used before.
+    """
+    size = MOST_TILES * _AREA * np.dtype(dtype).itemsize
+    return np.frombuffer(mmap.mmap(-1, size, access=mmap.ACCESS_COPY), dtype)
+
+
 class Observations:
     """A cell is free if one scan showed all of it empty.
 
@@ -69,13 +79,12 @@ class Observations:
         self._slots: dict[Key, int] = {}  # the place of each tile in the arrays below
         self._keys: dict[int, Key] = {}  # the inverse
         self._used: dict[tuple[int, float], float] = {}  # by scanner and interval: the time of the last scan used
-        size = MOST_TILES * _AREA  # the system provides the memory as it is used; growing would copy it in one tick
-        self._states: Cells = np.zeros(size, np.uint8)
-        self._before: Cells = np.zeros(size, np.uint8)  # the state of an occupied cell before the first return
-        self._seen = np.zeros(size)  # s
-        self._since = np.zeros(size)  # s, of the first return
-        self._last = np.zeros(size)  # s, of the last one
-        self._hits = np.zeros(size, np.complex64)  # m, the average return, from the corner of its cell
+        self._states: Cells = _reserved(np.uint8)
+        self._before: Cells = _reserved(np.uint8)  # the state of an occupied cell before the first return
+        self._seen: Array = _reserved(np.float64)  # s
+        self._since: Array = _reserved(np.float64)  # s, of the first return
+        self._last: Array = _reserved(np.float64)  # s, of the last one
+        self._hits = _reserved(np.complex64)  # m, the average return, from the corner of its cell
 
     def states(self, key: Key) -> Cells | None:
         """Return a view of a tile's states, (TILE, TILE)."""
