@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import numpy as np
 import pytest
+from engines import BULLET, MUJOCO
 from two_halls import arrive, box, halls, judged, report, until
 
 from swarm_consensus import Simulation
@@ -23,6 +24,7 @@ from swarm_consensus.simulation.physics.inertia import RoverResponse
 PERIOD, STEP = 0.1, 0.01  # s
 SLOW = {"name": "slow", "polygon_m": box(0, -5, 2, 5), "speed_m_s": 0.25}
 HEAVY = {"kind": "rover", "like": "jackal", "speed_m_s": 2.0, "lag_s": 0.4, "braking_m_s2": 0.8, "tracking_m": 0.4}
+RIGID = [pytest.param(*each.values, marks=[*each.marks, pytest.mark.release]) for each in (BULLET, MUJOCO)]
 
 
 def entering(vehicle, limit, start, heading, steer, knows_heading, fails_at=math.inf):
@@ -111,7 +113,7 @@ def test_a_rover_that_heads_elsewhere_is_not_slowed_by_a_zone(start, heading) ->
     "vehicle", [{"kind": "rover", "like": "rover", "tracking_m": 0.15}, HEAVY], ids=["ideal", "heavy"]
 )
 @pytest.mark.parametrize("source", ["mission", "joystick", "reverse", "velocity"])
-@pytest.mark.parametrize("physics", ["kinematic", pytest.param("pybullet", marks=pytest.mark.release)])
+@pytest.mark.parametrize("physics", ["kinematic", *RIGID])
 def test_no_source_of_motion_exceeds_a_limit(vehicle, source, physics) -> None:
     world = halls([[-6, 0]], [[6, 0]], zones=[SLOW], vehicles={"cart": vehicle}, external={"takeover": ["r0"]})
     world["robots"][0]["heading_rad"] = math.pi * (source == "reverse")
