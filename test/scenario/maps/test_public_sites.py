@@ -13,6 +13,7 @@ import numpy as np
 import pytest
 import shapely
 import yaml
+from engines import BULLET, MUJOCO
 from PIL import Image
 
 from swarm_consensus import Simulation
@@ -113,7 +114,7 @@ def highest_speeds(world: dict, physics: str) -> list[dict[int, float]]:
     return highest
 
 
-@pytest.mark.parametrize("physics", ["kinematic", "pybullet"])
+@pytest.mark.parametrize("physics", ["kinematic", BULLET, MUJOCO])
 def test_no_robot_exceeds_a_limit_of_the_depots_mask(physics: str) -> None:
     one, two, driven = highest_speeds(yaml.safe_load(DEPOT), physics)
     assert driven.keys() & (one.keys() | two.keys()) >= {25, 50}
