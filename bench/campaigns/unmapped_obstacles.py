@@ -7,28 +7,38 @@ decides.
 
 A run lasts 15 s, with the radio of safety.py. Scanners see 90 to 360 degrees in steps of 1 to 4 degrees. They lose up
 to 5 % of the beams and 30 % of the scans, fall silent for up to 4 s, and send 3 % malformed scans. Of 40 runs, 16 have
-a contact if NaN counts as free, and 5 if the last scan stays current.
+a contact if NaN counts as free, and 8 if the last scan stays current.
 """
 
 from __future__ import annotations
 
 import argparse
 import sys
+from functools import partial
 
 import numpy as np
 from _support import store
 from experiments.hostile_commands import JUDGED
-from experiments.unmapped_obstacles import (
-    MUTANTS,
-    unmapped_run,
-)
+from experiments.unmapped_obstacles import MUTANTS, Scanned, unmapped_run, unmapped_world
 from joblib import Parallel, delayed
+from msgspec import structs
 from rich.console import Console
 from rich.table import Table
 
+from swarm_consensus.evaluation.verdict import Verdict
+from swarm_consensus.run.sweep import judged_run
+
+
+def _blind_run(seed: int, physics: str) -> Verdict:
+    """Run the seed's world without scanners, so that the roster and the systems do not expect scans either."""
+    world = unmapped_world(seed)
+    vehicles = {name: structs.replace(vehicle, scanner=None) for name, vehicle in world.vehicles.items()}
+    world = structs.replace(world, vehicles=vehicles)
+    return judged_run(world, seed, physics, partial(Scanned, world=world, seed=seed))
+
 
 def _outcome(seed: int, mutant: str, physics: str) -> tuple[set[str], float]:
-    verdict = unmapped_run(seed, mutant, physics)
+    verdict = _blind_run(seed, physics) if mutant == "blind" else unmapped_run(seed, mutant, physics)
     return {each.name for each in verdict.expectations if not each.held}, float(
         np.mean([*verdict.metrics["path_length_m"].values()])
     )
