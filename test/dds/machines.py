@@ -85,7 +85,10 @@ class Site:
         return self.folder / f"{name}.log"
 
     def told(self) -> str:
-        return "\n".join(f"== {path.name}\n{path.read_text()[-2000:]}" for path in sorted(self.folder.glob("*.log")))
+        """Return the end of each log, and the exit statuses, which tell a process that hangs from one that crashed."""
+        logs = [f"== {path.name}\n{path.read_text()[-2000:]}" for path in sorted(self.folder.glob("*.log"))]
+        statuses = {name: process.poll() for name, process in self.processes.items()}
+        return "\n".join([*logs, f"== exit statuses\n{statuses}"])
 
     def track(self, robot: str) -> dict[int, tuple[float, float]]:
         """Return a robot's positions in m, by Unix time in quarters of a second."""
