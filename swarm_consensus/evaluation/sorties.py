@@ -165,8 +165,9 @@ class MotorJudge(Judge):
         orders = [o for o in self._obeyed[row] if o.action == "arm" or (o.action == "disarm" and o.tick <= arrived)]
         last = max(orders, key=lambda order: order.index, default=None)
         index = None if last is None else last.index
-        valid = scenario.armed if last is None else last.action == "arm"
-        if not valid or index in used or len(used) >= scenario.armed + sum(t <= record.time for t in self._sent):
+        at_start = scenario.armed is not False
+        valid = at_start if last is None else last.action == "arm"
+        if not valid or index in used or len(used) >= at_start + sum(t <= record.time for t in self._sent):
             return False
         used.add(index)
         return True

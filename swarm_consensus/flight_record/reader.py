@@ -13,6 +13,7 @@ from swarm_consensus.flight_record.events import KIND, SUFFIX, VERSION, AnyEvent
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.migration import version_of_release
 from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.scenario.systems import read_reports
 from swarm_consensus.utilities.block_file import BlockFileError, BlockReader
@@ -48,10 +49,10 @@ class FlightSession:
         holders = (folder for folder in self.segments[0].resolve().parents if (folder / MANIFEST).is_file())
         if plugins and (holder := next(holders, None)) is not None:
             look_in(holder)
-        earlier = self.header.software.get("swarm_consensus", "").startswith(("0.2.", "0.3."))
+        version = version_of_release(self.header.software.get("swarm_consensus", ""))
         with restricted(plugins):
             scenario = parse(
-                self.header.world, f"the world in {self.segments[0]}", judged, earlier=earlier, purpose=Purpose.READ
+                self.header.world, f"the world in {self.segments[0]}", judged, version=version, purpose=Purpose.READ
             )
         return structs.replace(scenario, security=Security()) if self.header.signed else scenario
 

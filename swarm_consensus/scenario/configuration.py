@@ -86,7 +86,7 @@ def agent_configs(
             max_age=round(control.max_age_s * control.rate_hz),
             lost_after=round(control.lost_after_s * control.rate_hz),
             absent_after=round(control.absent_after_s * control.rate_hz),
-            armed=scenario.armed,
+            armed=scenario.armed is not False,
             battery_reserve=None if scenario.docks else control.battery_reserve,
             land_after=round(control.land_after_s * control.rate_hz),
             drift=control.drift_m_s,

@@ -59,6 +59,7 @@ def fingerprint_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Fingerp
     starts = [[robot.position.tolist(), robot.heading] for robot in founders]
     settings |= {
         "bounds_m": _ring(fence_corners(scenario.bounds_m).tolist()),
+        "armed": False if scenario.armed is False else None,  # true is the default of releases up to 0.6.0
         "map": scenario.included_map and scenario.included_map.digest,
         "parking_m": sorted(map(_ring, scenario.parking_m)) or None,
         "obstacles": sorted([_plain(each) | {"polygon_m": _ring(each.polygon_m)} for each in known], key=str) or None,

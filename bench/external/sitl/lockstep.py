@@ -150,7 +150,7 @@ class Field:
             self.programs.append(kind(FIRST + i, spot, folder / name, parameters[i] if parameters else {}, True, baud))
             stack.callback(self.programs[i].close)
         self.judge = Judge(self.programs)
-        self.judge.ordered = self.scenario.armed
+        self.judge.ordered = self.scenario.armed is not False
         self.contacts: list[Contact] = []
         self.each_second: Callable[[float], None] = lambda _: None
         self.each_tick: Callable[[], None] = lambda: None

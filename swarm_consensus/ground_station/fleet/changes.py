@@ -17,7 +17,6 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.limits import read_text
-from swarm_consensus.scenario.reading.find import DERIVED_SINCE
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import use_copies
@@ -71,7 +70,7 @@ def add(fleet: Path, name: str, vehicle: str, known: Path | None = None) -> Made
             raise InputError([f"{fleet}: has no {robot}/{KEYS}/{robot}{PUBLIC}; restore the folders of all robots"])
     vehicle, defined = _vehicle(vehicle, name, scenario, record.world)
     text = with_robot(record.world, {"name": name, "vehicle": vehicle, "added": True}, defined)
-    larger = extended(record.world, text, f"with {name} added", record.version < DERIVED_SINCE)
+    larger = extended(record.world, text, f"with {name} added", record.version)
     record = structs.replace(record, world=text)
     warnings = {*deployment_warnings(larger)} - {*deployment_warnings(scenario)}
     if (fleet / name / WORLD).exists():

@@ -22,7 +22,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import placed_roster
-from swarm_consensus.scenario.reading.find import is_deployed_earlier
+from swarm_consensus.scenario.reading.find import folder_version
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.utilities.plugins import file_digest, look_in, use_copies
@@ -55,9 +55,9 @@ def retired_in(fleet: Path) -> tuple[str, ...]:
 
 
 @lru_cache(maxsize=8)
-def _members(text: str, earlier: bool) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
+def _members(text: str, version: int | None) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
     """Return a world file with its robots, operators and devices, or raise `InputError`."""
-    scenario = parse(text, WORLD, earlier=earlier, purpose=Purpose.MOVE)
+    scenario = parse(text, WORLD, version=version, purpose=Purpose.MOVE)
     robots = [robot.name for robot in placed_roster(scenario)]
     return scenario, robots, operators_of(scenario), devices_of(scenario)
 
@@ -70,7 +70,7 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
             raise InputError(damaged)
         look_in(folder)
         use_copies(folder)
-        scenario, robots, operators, devices = _members(read_text(folder / WORLD), is_deployed_earlier(folder / WORLD))
+        scenario, robots, operators, devices = _members(read_text(folder / WORLD), folder_version(folder / WORLD))
     except InputError as error:
         yield from error.problems
         return
@@ -187,6 +187,6 @@ def _absent(folders: Sequence[Path]) -> list[str]:
     there = {folder.name for folder in folders}
     for folder in folders:
         with suppress(InputError):
-            _, robots, _, devices = _members(read_text(folder / WORLD), is_deployed_earlier(folder / WORLD))
+            _, robots, _, devices = _members(read_text(folder / WORLD), folder_version(folder / WORLD))
             return [name for name in (*robots, *devices, GROUND) if name not in there]
     return []

@@ -49,9 +49,10 @@ from swarm_consensus.scenario.fingerprint import takes_updates
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.find import find_world, folder_of, is_deployed_earlier, load
+from swarm_consensus.scenario.reading.find import find_world, folder_of, folder_version, load
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump, examine, parse
+from swarm_consensus.scenario.reading.migration import DERIVED_SINCE, is_migrated
 from swarm_consensus.scenario.reading.stored import Purpose
 from swarm_consensus.scenario.roster import computer_names, robot_names, roster_names
 from swarm_consensus.scenario.syntax.text import read, write
@@ -91,14 +92,14 @@ def with_robot(text: str, entry: Mapping[str, Any], vehicles: Mapping[str, Any])
     return write(wanted)
 
 
-def extended(before: str, text: str, source: str, earlier: bool = False) -> Scenario:
+def extended(before: str, text: str, source: str, version: int | None = None) -> Scenario:
     """Return a fleet's world with further robots, or raise `InputError`. They are new input, and may add no problem."""
     with suppress(InputError):
-        return parse(text, source, earlier=earlier)
-    known = {_LINE.sub("", problem) for problem in examine(before, source, earlier=earlier)[1]}
-    if added := [each for each in examine(text, source, earlier=earlier)[1] if _LINE.sub("", each) not in known]:
+        return parse(text, source, version=version)
+    known = {_LINE.sub("", problem) for problem in examine(before, source, version=version)[1]}
+    if added := [each for each in examine(text, source, version=version)[1] if _LINE.sub("", each) not in known]:
         raise InputError(added)
-    return parse(text, source, earlier=earlier, purpose=Purpose.MOVE)
+    return parse(text, source, version=version, purpose=Purpose.MOVE)
 
 
 def _inline(content: Any) -> str:
@@ -184,7 +185,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     copies = read_files(modules.files)
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
-    is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_deployed_earlier(path)
+    is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_migrated(folder_version(path))
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     navigation_notes = _checked_navigation(scenario, robots, how)
     _writable(out)
@@ -192,7 +193,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     notes += [*emulation_warnings(scenario), *navigation_notes, *_driver_notes(robots, how)]
     if computer_names(scenario) and is_unicast(how):
         notes.append(_ONE_RECEIVER)
-    if is_deployed_earlier(out / GROUND / WORLD):
+    if (folder_version(out / GROUND / WORLD) or DERIVED_SINCE) < DERIVED_SINCE:
         kept = {name: CAUTIOUS[each.kind] for name, each in scenario.vehicles.items() if each.like is None}
         notes += [_REDERIVED.format(name, preset) for name, preset in kept.items()]
     if before is not None:

@@ -13,7 +13,6 @@ from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.network.key_files import replace_file
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, launch_values, read_link
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.reading.find import DERIVED_SINCE
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import Purpose
 
@@ -37,8 +36,8 @@ class Record(Version, frozen=True):
     sources: dict[str, str] = {}  # the original of each copied module, relative to the fleet's folder
 
     def scenario(self, source: str = WORLD) -> Scenario:
-        """Return the world with the vehicle values that the fleet was made with, or raise `InputError`."""
-        return parse(self.world, source, earlier=self.version < DERIVED_SINCE, purpose=Purpose.READ)
+        """Return the world with the defaults that the fleet was made with, or raise `InputError`."""
+        return parse(self.world, source, version=self.version, purpose=Purpose.READ)
 
 
 def version_of(folder: Path) -> int:

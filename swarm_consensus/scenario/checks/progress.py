@@ -242,7 +242,7 @@ def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) 
     stopped = [*standstills(scenario)]
     if stopped and stopped[0].certain and not _may_be_intended(scenario, stopped[0]):
         raise InputError([f"{source}: {stopped[0].sentence}"])
-    if simulated and not scenario.armed and not any(command.order == "arm" for command in scenario.commands):
+    if simulated and scenario.armed is False and not any(command.order == "arm" for command in scenario.commands):
         stopped.append(Standstill("armed is false and commands has no arm order: no robot moves until you arm it"))
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
     found = chain(found, speed_warnings(scenario), open_space_warnings(scenario), dead_spot_warnings(scenario))

@@ -93,7 +93,7 @@ def takeoff_warnings(scenario: Scenario, deployed: bool = False) -> Iterator[str
         for name, model in models.items()
         if model.kind == "multirotor" and (deployed or model.trails or model.silence > 0.0)
     ]
-    if scenario.armed and drones:
+    if scenario.armed is not False and drones:
         yield (
             f"armed is true (the default), so real drones ({', '.join(drones)}) take off at boot without an order:"
             " set 'armed: false' to keep them on the ground until they are armed"

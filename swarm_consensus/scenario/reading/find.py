@@ -16,8 +16,6 @@ from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import purpose_of
 
-DERIVED_SINCE = 3  # version of a fleet folder from which a vehicle's omitted values follow from its size and speed
-
 
 def folders() -> list[Path]:
     """Return the folders that hold worlds: here, the source checkout, and where the package was installed."""
@@ -68,7 +66,7 @@ def load(path: str | Path, judged: bool = True, moves: bool | None = None) -> Sc
         raise InputError([_unreadable(path)])
     folder = folder_of(path)
     purpose = purpose_of(path, not judged if moves is None else moves)
-    scenario = parse(read_text(path), str(path), judged, folder, is_deployed_earlier(path), purpose)
+    scenario = parse(read_text(path), str(path), judged, folder, folder_version(path), purpose)
     if not scenario.floor_plan:
         return scenario
     return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))
@@ -79,13 +77,13 @@ def folder_of(path: Path) -> Path:
     return path.resolve().parent if path.is_file() else Path.cwd()
 
 
-def is_deployed_earlier(path: Path) -> bool:
-    """Return whether a world file is that of a fleet folder which a release before 0.4.0 has made."""
+def folder_version(path: Path) -> int | None:
+    """Return the format version of the fleet folder that holds a world file; None if it is in no fleet folder."""
     if path.name != "world.yaml" or not path.with_name("keys").is_dir():
-        return False
-    with suppress(OSError, ValueError, LookupError, TypeError):  # the first format has no such file
-        return bool(json.loads(path.with_name("fleet.json").read_bytes())["version"] < DERIVED_SINCE)
-    return True
+        return None
+    with suppress(OSError, ValueError, LookupError, TypeError, OverflowError):  # the first format has no such file
+        return int(json.loads(path.with_name("fleet.json").read_bytes())["version"])
+    return 1
 
 
 def _is_file(path: Path) -> bool:

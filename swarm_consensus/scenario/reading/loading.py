@@ -9,10 +9,8 @@ from typing import Any
 import msgspec
 import yaml
 from msgspec import inspect
-from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.checks.terrain import grid_problems
@@ -22,6 +20,7 @@ from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.footprints import convert_footprints
 from swarm_consensus.scenario.reading.inclusion import with_map
+from swarm_consensus.scenario.reading.migration import migrated, with_cautious_presets
 from swarm_consensus.scenario.reading.stored import Purpose, review, warn
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
@@ -88,7 +87,7 @@ def parse(
     source: str,
     judged: bool = True,
     folder: Path = Path(),
-    earlier: bool = False,
+    version: int | None = None,
     purpose: Purpose = Purpose.NEW,
 ) -> Scenario:
     """Parse and validate a world file.
@@ -103,8 +102,8 @@ def parse(
         False ignores the section ``expect``, as on board a robot.
     folder
         Where the paths in ``map`` and ``terrain`` start. A fleet's folder also supplies the world's own modules.
-    earlier
-        A release before 0.4.0 stored the text. A vehicle without ``like`` then has the cautious preset of its kind.
+    version
+        Of a stored text, the format version of its release's fleet folders. Omitted keys have that release's defaults.
     purpose
         For a stored world, which of its semantic problems are only logged as warnings.
 
@@ -115,7 +114,7 @@ def parse(
         problems (geometry, names, relations) that do not depend on an invalid field. Their number and length are
         bounded by `limits`.
     """
-    scenario, problems = examine(text, source, judged, folder, earlier, purpose)
+    scenario, problems = examine(text, source, judged, folder, version, purpose)
     if problems:
         raise InputError(problems)
     return scenario
@@ -126,7 +125,7 @@ def examine(
     source: str,
     judged: bool = True,
     folder: Path = Path(),
-    earlier: bool = False,
+    version: int | None = None,
     purpose: Purpose = Purpose.NEW,
 ) -> tuple[Scenario, list[str]]:
     """Return the valid part of a world file (see `partly`), and its problems. The arguments are those of `parse`."""
@@ -140,7 +139,9 @@ def examine(
     if len(draft.problems) > PROBLEMS:
         raise InputError(_located(draft.problems, source, node))
     metres = draft.metres
-    scenario = valid_part(metres.content) if draft.problems else msgspec.convert(metres.content, Scenario)
+    scenario = (
+        valid_part(metres.content) if draft.problems else migrated(msgspec.convert(metres.content, Scenario), version)
+    )
 
     if draft.is_well_formed and not any(grid_problems(scenario)) and (terrain := terrain_of(scenario)) is not None:
         scenario = with_bases(scenario, terrain)
@@ -148,8 +149,8 @@ def examine(
         scenario, unusable = with_usable_places(scenario, draft.map_places.start, scenario.included_map.notes)
         if unusable:
             return staged(scenario)[1], _located(unusable, source, node)
-    cautious = scenario if draft.problems else _with_cautious_presets(scenario)
-    scenario = draft.without_unknown(cautious if earlier else scenario)
+    cautious = scenario if draft.problems else with_cautious_presets(scenario)
+    scenario = draft.without_unknown(scenario)
     found, formed = staged(scenario)
 
     if found and draft.is_well_formed:  # an earlier release may have accepted the file
@@ -209,13 +210,6 @@ def _draft_of(content: Any, folder: Path) -> _Draft:
     unplaced = locate(metres.content)
     problems += [*metres.problems, *unplaced.values(), *form_problems(metres.content)]
     return _Draft(metres, problems, unread, list(unplaced), map_places)
-
-
-def _with_cautious_presets(scenario: Scenario) -> Scenario:
-    if any(each.footprint_m for each in scenario.vehicles.values()):  # no earlier release has read such a file
-        return scenario
-    vehicles = {name: replace(each, like=each.like or CAUTIOUS[each.kind]) for name, each in scenario.vehicles.items()}
-    return replace(scenario, vehicles=vehicles)
 
 
 def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[str]:

@@ -85,7 +85,7 @@ def operators(draft, rng):
         give_order(draft, CALM_S + 1, "arm")
 
 
-@feature(lambda case: not case.scenario.armed, needs="operators")
+@feature(lambda case: case.scenario.armed is False, needs="operators")
 def disarmed_start(draft, rng):
     draft.world["armed"] = False
     give_order(draft, between(rng, 0.5, 3.5), "arm")
