@@ -22,7 +22,7 @@ from importlib import import_module
 from swarm_consensus import compiled as compiled
 from swarm_consensus import moved as moved
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 _PUBLIC = {
     "Goal": "robot.messages.Goal",

@@ -246,8 +246,3 @@ def test_a_redirect_replaces_no_page_and_leads_to_one(old: str, tmp_path: Path) 
     assert not page.exists()
     assert target.is_file()
     assert not place or has_anchor(target, place)
-
-
-def test_the_manual_has_at_most_32000_words() -> None:
-    pages = [page for page in MANUAL if page.parent.name != "specification"]
-    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= 32_000

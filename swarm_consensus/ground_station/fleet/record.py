@@ -18,7 +18,7 @@ from swarm_consensus.scenario.reading.stored import Purpose
 
 GROUND = "ground-station"  # the operators' folder; cannot clash with a robot, whose name has no '-'
 WORLD, KEYS, RECORD = "world.yaml", "keys", "fleet.json"
-VERSION = 3  # folders of version 1 have no record and no fleet key; for version 2, see `Record.scenario`
+VERSION = 4  # folders of version 1 have no record and no fleet key; for versions 2 and 3, see `Record.scenario`
 
 
 class Version(msgspec.Struct, frozen=True):

@@ -318,7 +318,7 @@ def made_by_an_earlier_release(version: int) -> Path:
     make("old.yaml", fleet := Path("old"), Starting())
     add(fleet, "d", "wide")
     for path in (Path("old.yaml"), *fleet.glob("*/world.yaml"), *fleet.glob("*/fleet.json")):
-        path.write_text(path.read_text().replace(like, "").replace('"version": 3', f'"version": {version}'))
+        path.write_text(path.read_text().replace(like, "").replace('"version": 4', f'"version": {version}'))
         if version == 1 and path.suffix == ".json":
             path.unlink()
     return fleet
