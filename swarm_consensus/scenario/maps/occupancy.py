@@ -124,7 +124,7 @@ def _ambiguities(plan: _Plan, diagonal: float) -> Iterator[str]:
     if (shift := 2.0 * diagonal * abs(math.sin(0.5 * yaw))) >= 0.005:
         yield (
             f"origin has a yaw of {yaw:g} rad, which is applied here. AMCL and Nav2's costmaps ignore it, and place "
-            f"the image up to {shift:.2f} m elsewhere: if AMCL localises the robots, set the yaw to 0 and import again"
+            f"the image up to {shift:.2f} m elsewhere: 'swarm fleet make' needs a yaw of 0"
         )
     if plan.mode == "raw" and plan.negate:
         yield "negate is ignored in mode raw, as in Nav2, but ROS 1's map_server applies it: check the walls"

@@ -20,6 +20,7 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import MapFile, Origin, Scenario
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.maps.outlines import MapWarning
+from swarm_consensus.scenario.maps.turned_origin import check_origin
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.syntax.text import read, write
 
@@ -90,7 +91,11 @@ def _located(spec: MapFile, folder: Path) -> MapFile:
 
 
 def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
-    """Return a world that finds its map's image and building beside it, and those of the files that can be read."""
+    """Return a world that finds its map's image and building beside it, and those of the files that can be read.
+
+    This prepares a deployment, so it raises `InputError` for a map that real robots would place elsewhere.
+    """
+    check_origin(scenario)
     included, path, files = scenario.included_map, Path(scenario.floor_plan), dict[str, bytes]()
     if included is None or not scenario.floor_plan:
         return scenario, files
