@@ -308,6 +308,10 @@ class SafetyFilter:
         """Return the nearest piece of a mapped obstacle within `radius`, m, of the segment `own`; or None."""
         return self._space.nearest_obstacle(own, radius, self._dims == 3)
 
+    def has_wall_within(self, own: RobotPlace, radius: float) -> bool:
+        """Return whether a mapped obstacle or the geofence is within `radius`, m, of a rover's segment `own`."""
+        return any(wall.distance < radius for wall in self._space.within(own, radius))
+
     def keep_on_site(self, into: Constraints, own: RobotPlace) -> None:
         """Keep the segment `own` clear of walls, fences and unseen space."""
         if self.corridor.active is not None:

@@ -183,6 +183,8 @@ def _vehicle(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if measured.nav2 is not None:
         yield from (Problem("vehicle", text) for text in [measured.nav2.unavailable] if text)
         yield from (Problem("vehicle", text, red=False) for text in measured.nav2.problems)
+    if measured.speed_warning:
+        yield Problem("vehicle", measured.speed_warning, red=False)
     if measured.vehicle and not measured.parameters:
         yield Problem("vehicle", f"the driver reports: {measured.vehicle}", red=False)
 

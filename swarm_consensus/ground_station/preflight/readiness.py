@@ -105,6 +105,7 @@ class Readiness(msgspec.Struct, frozen=True):
     emulation: str = ""  # the radio that it imposes on received frames; '' if it imposes none
     nav2: Nav2Stats | None = None  # None: the node itself drives
     gnss_time: GnssTime | None = None  # None: no driver reports it
+    speed_warning: str = ""  # how assumed brakes concern its speed limit
 
 
 encode = msgspec.json.Encoder().encode

@@ -204,7 +204,7 @@ class MissionSource:
             guidance=planner.lasting_guidance,
             way=planner.ahead,
             rise=planner.rise,
-            speeds=tuple([peer.speed for peer in config.roster]),
+            speeds=_planned_speeds(config),
             map=planner.map,
             scanners=config.vehicle.scanners,
             walls_block=config.walls_block,
@@ -212,3 +212,10 @@ class MissionSource:
             excursion=planner.excursion,
             roams=config.teammates is not None,
         )
+
+
+def _planned_speeds(config: AgentConfig) -> tuple[float, ...]:
+    """Return the speed limits by robot index, m/s. They are the same on all robots."""
+    speeds = [peer.speed for peer in config.roster]
+    speeds[config.index] = max(speeds[config.index], config.advertised_speed)
+    return (*config.planned_speeds, *speeds[len(config.planned_speeds) :])

@@ -149,6 +149,7 @@ class DriverSettings:
     scan_frames: tuple[str, ...] = ()  # by scanner: a frame that is at the world file's mounting pose
     needs_frame: bool = False  # odometry must name its frame, since no start position reveals a wrong one
     body_frame: str = ""  # the name of the frame at the robot's centre, instead of the usual ones
+    use_covariance: bool = True  # the position error that a localiser reports widens the margins
 
 
 DEFAULT_DRIVERS = DriverSettings()

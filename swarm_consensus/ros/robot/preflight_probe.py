@@ -196,6 +196,7 @@ class PreflightProbe:
             store=self._store,
             synchronised=self._simulated or synchronised(),
             gnss_time=self._gnss_time,
+            speed_warning=agent.config.speed_warning,
             scanners=() if self._scans is None else self._scans.measured(),
             longest_tick=self._longest_tick(),
             uncompiled="" if compiled.RUNS else compiled.BUILD,

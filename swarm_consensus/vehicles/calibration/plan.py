@@ -31,6 +31,7 @@ class Plan:
     odom: str = "odom"  # topics, relative to the namespace
     cmd_vel: str = "cmd_vel"
     sim_time: bool = False  # use /clock instead of the system clock
+    body_frame: str = ""  # the frame at the robot's centre, instead of the usual ones
 
     def __post_init__(self) -> None:
         problems = []
