@@ -86,6 +86,7 @@ REAL, LATE = 10**12, 5000  # ms: a request number above REAL is a timestamp; a s
 STATE_S = 30  # s between two clock reports of a robot, if any key expires
 CLOCKS = 3  # with several logs, robots form this many groups, and one clock report per group suffices
 EARLIER = 60_000  # ms: a request signed this long before the log began belongs to an earlier swarm of the same name
+UNEXPLAINED = "it does not suit the world file"  # for an objection without a reason
 UNPROVEN = "(unproven)"  # author shown for a bundle without a valid commander signature
 
 
@@ -141,15 +142,16 @@ class BroughtWithFleet(Brought, array_like=True, frozen=True):
     fleet: FleetLimits | None = None
 
 
-class Objection(msgspec.Struct, array_like=True, frozen=True):
-    """Why the proposing robot finds an order impossible (`feasibility`).
+class Objection(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+    """Why the proposing robot finds an order impossible (`feasibility`, `world_objections`).
 
     The log stores the reason instead of deriving it. Every robot therefore rules alike whatever its map shows, also
     when it replays the log with another world file, and entries of earlier versions keep their rulings.
     """
 
-    why: Annotated[str, Meta(max_length=1000)]
+    why: Annotated[str, Meta(max_length=1000)]  # empty if the entry has no room for it
     fence: Count = 0  # log index of the geofence that it rests on; 0: it holds with any
+    rests_on_mission: bool = False  # it holds only while no order sends all robots to another goal
 
 
 class BroughtWithObjection(BroughtWithFleet, array_like=True, frozen=True):
@@ -293,7 +295,7 @@ class Commands:
     swarm
         Swarm name that signatures cover.
     sense
-        Rejects infeasible orders; None accepts all. Must be the same on all robots, except for its `fleet`.
+        Rejects infeasible orders; None accepts all. Its world file counts only for entries of 0.6.0 and earlier.
     most
         Journal lines that are held in memory.
     count
@@ -413,12 +415,16 @@ class Commands:
     def impossible(self, order: Order, objection: Objection | None) -> str:
         """Return why an order is impossible, or ''. The log, the console and the command line all decide by this.
 
-        `objection` is that of `Feasibility`. It comes from a single robot or station, so it cannot deny a restraint.
+        `objection` comes from a single robot or station. It cannot deny a restraint, except for a geofence where the
+        proposers check that against the world file.
         """
         why, fence = self._infeasible(order), self.standing.get("fence")
-        if why or objection is None or order.action in RESTRAINTS:
+        is_checked_fence = order.action == "fence" and self.fleet is not None and self.fleet.proposers_check_world
+        if why or objection is None or (order.action in RESTRAINTS and not is_checked_fence):
             return why
-        return objection.why if objection.fence in (0, fence and fence.index) else ""
+        if objection.rests_on_mission and "goal" in self.standing:
+            return ""
+        return (objection.why or UNEXPLAINED) if objection.fence in (0, fence and fence.index) else ""
 
     def _infeasible(self, order: Order) -> str:
         if self._sense is None or self._first_fleet is None:

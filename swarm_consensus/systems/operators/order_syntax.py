@@ -120,7 +120,7 @@ class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
         return f"{action}{' ' * bool(self.zone)}{self.zone}{' for ' * bool(self.robots)}{', '.join(self.robots)}"
 
 
-class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
+class FleetLimits(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
     """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
 
     count: Annotated[int, Meta(ge=0, le=256)]  # robots in the roster
@@ -128,6 +128,8 @@ class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
     base: int | None
     clearance: float  # m, that the largest robot keeps from a geofence
     area: float  # m^2, that the running robots need
+    # The entries from here on carry the verdicts of `WorldObjections`. Those of 0.6.0 and earlier do not.
+    proposers_check_world: bool = False
 
 
 def fleet_of(config: AgentConfig, is_gone: Callable[[int], bool] = lambda _: False) -> FleetLimits:
@@ -213,7 +215,8 @@ def band_of(given: Order) -> tuple[float, float] | None:
 class OrderValidator:
     """Rejects infeasible orders in the log. It uses only basic arithmetic, so that all robots reach the same result.
 
-    Stored logs must replay to the same rulings, so further rules for existing orders belong in `feasibility`.
+    Stored logs must replay to the same rulings, so further rules for existing orders belong in `feasibility`. The
+    rules that depend on the world file apply only unless `fleet` says that the proposers check them.
 
     Parameters
     ----------
@@ -229,7 +232,7 @@ class OrderValidator:
         self, config: AgentConfig, goals: Array = NOWHERE, sites: Array = NOWHERE, behaviour: str = ""
     ) -> None:
         self._site_bounds = [(float(x), float(y)) for x, y in config.fence]
-        self.knows_site: Callable[[], bool] = lambda: True  # False: only an objection can deny an order for the site
+        self.knows_site: Callable[[], bool] = lambda: True  # False: the log has a version, so 0.6.0 used no folder's
         self._altitude = config.altitude
         self._goals = [(float(x), float(y)) for x, y in goals]
         self._site_places = [(float(x), float(y)) for x, y in sites]
@@ -238,12 +241,16 @@ class OrderValidator:
         self._behaviours = sorted({*SHIPPED, behaviour or config.task.behaviour})
 
     @property
+    def _uses_world(self) -> bool:
+        return not self.fleet.proposers_check_world
+
+    @property
     def _bounds(self) -> list[tuple[float, float]]:
-        return self._site_bounds if self.knows_site() else []
+        return self._site_bounds if self._uses_world and self.knows_site() else []
 
     @property
     def _sites(self) -> list[tuple[float, float]]:
-        return self._site_places if self.knows_site() else []
+        return self._site_places if self._uses_world and self.knows_site() else []
 
     def __call__(self, given: Order, standing: Mapping[str, StandingOrder] = MappingProxyType({})) -> str:
         """Return why an order is infeasible given the orders in force, by subject, or ''."""
@@ -271,7 +278,7 @@ class OrderValidator:
             return "" if least <= found <= most else f"{found} places for {least} robots, must be one for each"
         gotos = [goal for each in standing.values() for goal in waypoints(args_of(each.order))[-1:]]
         goals = [(goal[0], goal[1]) for goal in gotos]  # mission goals count until all robots are sent elsewhere
-        return self._fence(args, goals if "goal" in standing else [*self._goals, *goals])
+        return self._fence(args, goals if "goal" in standing or not self._uses_world else [*self._goals, *goals])
 
     def _address(self, given: OrderToSome) -> str:
         """Return why the addressees are invalid, or ''."""
@@ -292,7 +299,7 @@ class OrderValidator:
         return ""
 
     def _behaviour(self, args: Behave) -> str:
-        if args.name not in self._behaviours:
+        if self._uses_world and args.name not in self._behaviours:
             return f"there is no behaviour '{args.name}'{nearest(args.name, self._behaviours)}"
         if args.name == "formation":
             return "a formation needs its places: order 'formation'"
@@ -317,7 +324,8 @@ class OrderValidator:
             needed = f"{self.fleet.running} robots take {self.fleet.area:.2f}"
             return f"the fence has {max(area, 0.0):.2f} m^2 of room, {needed}"
         # ordering the scenario's own bounds lifts a geofence, whatever their shape
-        narrow = None if set(corners) == set(self._bounds) else fences.neck(corners, self.fleet.clearance)
+        may_be_bounds = not self._uses_world or set(corners) == set(self._bounds)
+        narrow = None if may_be_bounds else fences.neck(corners, self.fleet.clearance)
         if narrow is not None:
             place = f"[{narrow[0]:g}, {narrow[1]:g}]"
             return f"the fence parts the swarm at {place}: there it must be {2.0 * self.fleet.clearance:.2f} m wide"
@@ -338,7 +346,7 @@ class OrderValidator:
         if fence.altitude is None:
             return ""
         (low, high), (lowest, highest) = fence.altitude, self._altitude
-        if not (lowest <= low and high <= highest):
+        if self._uses_world and not (lowest <= low and high <= highest):
             return f"altitudes from {low:g} to {high:g} m leave the scenario's, {lowest:g} to {highest:g}"
         if high - low < LEAST_BAND:
             return f"altitudes from {low:g} to {high:g} m are {high - low:.2f} m, must be at least {LEAST_BAND:g}"
