@@ -126,8 +126,14 @@ def _config(session: FlightSession, plugins: Collection[str]) -> AgentConfig:
         configs = agent_configs(scenario, placed_roster(scenario), rejoin=header.rejoin)
     if header.index >= len(configs):
         raise FlightRecordError(f"{session.segments[0]}: its world has no robot {header.robot!r}")
+    config = configs[header.index]
     return replace(
-        configs[header.index], roster=header.roster, additions=header.additions, trust=header.trust, room=header.room
+        config,
+        roster=header.roster,
+        additions=header.additions,
+        trust=header.trust,
+        room=header.room,
+        armed=config.armed and header.starts_armed,
     )
 
 

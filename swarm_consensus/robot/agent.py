@@ -101,6 +101,7 @@ class Agent:
         """Run the systems' protocols, and take over the orders that they have settled."""
         robot = self.parts
         robot.systems.act(robot.shield.setpoint if robot.admission.started and robot.shield.is_placed else None)
+        robot.sortie.orders.require_arming(self._given.tick)
         robot.guidance.follow_orders(robot.admission.fleet)
 
     def _advance(self) -> None:
@@ -192,7 +193,7 @@ class Agent:
         self.order("resume")
 
     def order(self, order: LocalOrder) -> None:
-        """Apply an unsigned local order. In a world with operators, the caller passes on only `halt`."""
+        """Apply an unsigned local order. In a world with operators, the caller passes on only those that stop it."""
         self.parts.sortie.orders.give(order, self._given.tick)
 
     def leave(self) -> None:

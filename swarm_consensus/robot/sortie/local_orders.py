@@ -22,10 +22,10 @@ _DISARMED: Final = Hold(Reason.DISARMED, "disarmed")
 
 
 class LocalRecord(msgspec.Struct, omit_defaults=True):
-    """The content of `FILE`. A start without ``rejoin`` on the ground keeps only the halt and the landing."""
+    """The content of `FILE`. A start without ``rejoin`` on the ground keeps only the stops and the landing."""
 
     halted_at: int | None = None  # tick
-    armed: bool | None = None  # None: as the world file says
+    armed: bool | None = None  # True: an `arm` has come since power-on; False: a local `disarm` is in force
     descent: Descent = Descent.NONE
     flown: bool = False  # the take-off that ``armed: true`` allows has happened
     pad: tuple[float, float, float] | None = None  # m, the body's centre at the take-off; None on the ground
@@ -50,7 +50,10 @@ class LocalOrders:
         self._disk = disk
         stored = self._load()
         rejoins = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
-        self._record = stored if rejoins else LocalRecord(stored.halted_at, landed_at=stored.landed_at)
+        stops = LocalRecord(stored.halted_at, False if stored.armed is False else None, landed_at=stored.landed_at)
+        self._record = stored if rejoins else stops
+        self._starts_armed = config.armed
+        self._disarmed_at: int | None = None  # tick of the start, or of a later local `disarm`
         if self._record != stored:
             self._save()
         armed = self._record.armed
@@ -86,6 +89,7 @@ class LocalOrders:
         active_orders, record = self._active_orders, self._record
         if order in ("arm", "disarm"):
             record.armed, active_orders.arming_at = order == "arm", tick
+            self._disarmed_at = tick
             active_orders.disarmed = None if record.armed else _DISARMED
             if record.armed:
                 record.descent = active_orders.descent = Descent.NONE
@@ -101,6 +105,24 @@ class LocalOrders:
                 order, Descent.NONE
             )
         self._save()
+
+    def require_arming(self, tick: int) -> None:
+        """Keep the robot disarmed until it has an `arm` that is newer than its power-on and than a local `disarm`.
+
+        Operators' orders outlast a power cycle, so call this after they were copied into the active orders.
+        """
+        active_orders, record = self._active_orders, self._record
+        if self._disarmed_at is None or self._disarmed_at > tick:  # the clock may have been set back
+            self._disarmed_at = tick
+        if active_orders.disarmed is not None or (self._starts_armed and record.armed is not False):
+            return
+        given = active_orders.arming_at
+        if given is not None and not record.armed and given >= self._disarmed_at:
+            record.armed = True
+            self._save()
+        if given is None or not record.armed:
+            active_orders.disarmed = _DISARMED if record.armed is False else NOT_ARMED
+            active_orders.rearmed = False
 
     def halts(self, tick: int) -> bool:
         """Return whether a local halt is in force. A later operator's order lifts it; a later `disarm` overrides it."""

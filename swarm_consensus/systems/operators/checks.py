@@ -16,11 +16,12 @@ from swarm_consensus.scenario.checks.fields import (
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.order_syntax import TO_SOME
-from swarm_consensus.systems.operators.roles import CLOSE, FREE, REOPEN
+from swarm_consensus.systems.operators.roles import CLOSE, DIRECT, FREE, REOPEN
 from swarm_consensus.systems.operators.schema import CommandSpec
 from swarm_consensus.systems.operators.scripted import size
 from swarm_consensus.systems.shared_log.schema import Agreement
 
+NEEDS_LOG = f"a fleet without a replicated log takes only {', '.join(DIRECT)}; add agreement: {{}} to its world file"
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{0,63}")
 
 
@@ -59,6 +60,8 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
         path = f"commands[{index}]"
         for field, name in (("operator", command.operator), ("who", command.who)):
             yield from unknown_problems(f"{path}.{field} is", name, operator_names, "operator")
+        if scenario.agreement is None and command.order not in DIRECT:
+            yield f"{path}.order is {command.order}, but {NEEDS_LOG}"
         if not command.heard_by:
             yield f"{path}.heard_by is empty, must name at least one robot"
         yield from label_problems(f"{path}.heard_by", command.heard_by, robot_names(scenario))
@@ -129,8 +132,11 @@ def _operator_problems(scenario: Scenario) -> Iterator[str]:
         if operator.name in taken:
             yield f"{path} is {operator.name!r}, which is the name of {taken[operator.name]}"
         taken[operator.name] = f"operators[{index}]"
-    if scenario.agreement is None:
-        yield "operators is given, but agreement is missing: orders and roles need the replicated log"
+    if scenario.agreement is None and len(scenario.operators) > 1:
+        yield (
+            f"operators has {len(scenario.operators)} entries, but agreement is missing: a fleet without a replicated "
+            "log has one administrator; add agreement: {}"
+        )
     if all(operator.role != "administrator" or operator.expires_s is not None for operator in scenario.operators):
         yield (
             "operators has no administrator whose key never expires, so roles could become unchangeable; add one "

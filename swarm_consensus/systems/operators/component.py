@@ -39,7 +39,6 @@ RETRY_S = 5  # s between attempts to write the journal to a disk that fails
 class OperatorConfig:
     """The same on all robots."""
 
-    armed: bool = True  # False: no robot moves before an `arm` order
     # The mission's goals, (g, 2) m, and its docks and patrol points, (s, 2) m. A geofence must contain them.
     goals: Array = field(default_factory=lambda: NOWHERE)
     sites: Array = field(default_factory=lambda: NOWHERE)
@@ -71,7 +70,6 @@ class OperatorsComponent(SystemComponent, SiteFollower):
             largest,
             behind=behind or bool(config.zones),  # a zone may have been closed before its first start
             disk=robot.disk,
-            armed=settings.armed,
             sense=sense,
             fleet=robot.fleet,
             retained=settings.span,

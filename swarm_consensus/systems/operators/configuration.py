@@ -8,4 +8,4 @@ from swarm_consensus.systems.operators.feasibility import goals_and_sites
 
 
 def orders_of(scenario: Scenario) -> OperatorConfig:
-    return OperatorConfig(scenario.armed is not False, *goals_and_sites(scenario), behaviour=scenario.mission.behaviour)
+    return OperatorConfig(*goals_and_sites(scenario), behaviour=scenario.mission.behaviour)

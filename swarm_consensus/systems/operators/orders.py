@@ -30,7 +30,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders, Confirmation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.messages import NOT_ARMED, Descent, Obeyed, OrdersStatus
+from swarm_consensus.robot.messages import Obeyed, OrdersStatus
 from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.systems.operators.authority import FreshnessGate
@@ -79,6 +79,7 @@ from swarm_consensus.systems.operators.roles import (
     concerns,
     ruling_of,
 )
+from swarm_consensus.systems.operators.stops import DESCENTS, copy_stops
 
 COMMANDS = "commands"  # name of the state machine
 OBEYED = "obeyed"  # file of the orders that a robot resumes after a restart
@@ -92,9 +93,9 @@ LONGEST = 160  # characters of a reason in a reply
 OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reason
 SPARE = OBJECTION + 18  # bytes that an order in `ONCE` leaves free: only an objection can deny it for its content
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
+OVERTAKEN = "a later number was used: it is to be signed again"
 _OUT_OF_SERVICE = {"goal", "behaviour", "suspension"}  # subjects that `reinstate` ends
 _TASK = {*MOTION, "fence"}  # subjects that change the task
-_DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
 _encoder = msgspec.msgpack.Encoder()
 
 
@@ -185,8 +186,6 @@ class OrderDesk:
         True after a restart: the robot holds its position until it has caught up with the log.
     disk
         Stores the obeyed orders; None keeps them in memory.
-    armed
-        If False, the robot must not move until an operator arms it.
     sense
         Rejects infeasible orders; by default a validator without mission goals.
     fleet
@@ -203,7 +202,6 @@ class OrderDesk:
         *,
         behind: bool = False,
         disk: Disk | None = None,
-        armed: bool = True,
         sense: OrderValidator | None = None,
         fleet: Ledger | None = None,
         retained: int = MOST,
@@ -215,7 +213,7 @@ class OrderDesk:
         self._feasibility = Feasibility(config, self._fleet.is_retired)
         self.refused: Counter[str] = Counter()  # rejected packets, by cause
         self._own, self._largest = config.index, largest - AROUND
-        self._armed, self.behind = armed, behind
+        self.behind = behind
         self.log_fault = ""  # why the log has stopped, so that the robot learns no further order
         self._every, self._patience = STATE_S * config.rate, AGAIN_S * config.rate
         self._reports_from = 0  # earliest tick for proposing the next request of an unknown or revoked key
@@ -305,7 +303,7 @@ class OrderDesk:
         if ruling is None:
             self.refused["replayed"] += 1
             why = self.machine.roles.may(request.author, _action(request))
-            why = why or "a later number was used: it is to be signed again"
+            why = why or OVERTAKEN
             ruling = Ruling(0, self._called(request.author), "", False, why)
         self._answers[request.author, request.number] = ruling
         _trim(self._answers)
@@ -598,14 +596,6 @@ class OrderDesk:
         return (given[0].index, args) if given is not None and isinstance(args, Fence) else None
 
     @property
-    def disarmed(self) -> str:
-        """Why the robot is disarmed, or ''."""
-        given = self._obeyed.get("arming")
-        if given is None:
-            return "" if self._armed else NOT_ARMED.text
-        return f"disarmed by {given[1].author}" if given[1].action == "disarm" else ""
-
-    @property
     def _is_uncertain(self) -> bool:
         """Whether the robot waits for the log. One that restarts apart must return first, unless it knows of a halt."""
         may_return = self.is_apart and not any(concerns(halt.order, self._own) for halt in self.halts.undelivered)
@@ -631,30 +621,24 @@ class OrderDesk:
     def lands(self) -> bool:
         """Whether the robot has been ordered to land."""
         given = self._obeyed.get("motion")
-        return given is not None and given[1].action in _DESCENTS
+        return given is not None and given[1].action in DESCENTS
 
     def restrain(self, active_orders: ActiveOrders) -> None:
         """Copy the motion and arming orders into the robot's active orders."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
-        active_orders.uncertain, active_orders.released = self._is_uncertain or bool(self.log_fault), self.released
-        if motion is not None and motion.action == "resume":
-            active_orders.resume_at = max(active_orders.resume_at, self.released)
+        copy_stops(active_orders, motion, arming, self.released)
         self._copy_service(active_orders)
+        active_orders.uncertain = self._is_uncertain or bool(self.log_fault)
         active_orders.arming_at = None if arming is None else self._arming_at
-        active_orders.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
-        is_newer = arming is not None and (motion is None or arming.index > motion.index)
-        disarmed, halted = self.disarmed, self.halted
-        active_orders.rearmed = is_newer and not disarmed
-        active_orders.disarmed = active_orders.halted = None
-        if disarmed:
-            active_orders.disarmed = NOT_ARMED if arming is None else Hold(Reason.DISARMED, disarmed, arming.author)
+        halted = self.halted
+        active_orders.halted = None
         if active_orders.uncertain:
             active_orders.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
         elif halted:
             active_orders.halted = Hold(Reason.HALTED, halted, self._halted_by)
         halt = self.halts.holding
         halt_is_older = halt is None or halt.heard[0] < self._arming_at
-        active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not active_orders.uncertain
+        active_orders.halt_yields = active_orders.halt_yields and halt_is_older and not active_orders.uncertain
 
     def _copy_service(self, active_orders: ActiveOrders) -> None:
         obeyed = self._obeyed

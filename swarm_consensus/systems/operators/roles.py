@@ -59,6 +59,7 @@ CLOSE, REOPEN, FREE = "close", "reopen", "free"
 ZONE_ORDERS = (CLOSE, REOPEN, FREE)
 ONCE = (*DELEGATED, RELEASE, *ZONE_ORDERS)  # their log entry carries them out, so they are no standing orders
 ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
+DIRECT = (ALWAYS, "resume", "land", "home", "arm", "disarm")  # all that a fleet without a log takes
 PEOPLE = 256  # most keys with a role; at that number a grant to a new key needs a revocation first
 FORMER = 256  # revoked keys that are remembered
 _LATEST = 2**44  # ms; a higher request number is no timestamp of this millennium

@@ -30,7 +30,8 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.places import unknown_place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import group_of, members, names_of
-from swarm_consensus.systems.operators.commands import Commands, Objection
+from swarm_consensus.systems.operators.checks import NEEDS_LOG
+from swarm_consensus.systems.operators.commands import REAL, Commands, Objection
 from swarm_consensus.systems.operators.feasibility import Feasibility, goals_and_sites, place_name, unknown_zone
 from swarm_consensus.systems.operators.in_force import follows_others
 from swarm_consensus.systems.operators.order_syntax import (
@@ -52,6 +53,7 @@ from swarm_consensus.systems.operators.order_syntax import (
 )
 from swarm_consensus.systems.operators.orders import entry_size
 from swarm_consensus.systems.operators.roles import (
+    DIRECT,
     FREE,
     ROLES,
     ZONE_ORDERS,
@@ -197,7 +199,8 @@ def desk(
     """
     scenario = scenario_file if isinstance(scenario_file, Scenario) else load(scenario_file)
     if not scenario.operators:
-        raise InputError([f"nobody can give orders in '{scenario.name}': it has no section operators"])
+        repair = "use the world.yaml of the ground station's folder, after 'swarm fleet make' has added an administrator"
+        raise InputError([f"nobody can give orders in '{scenario.name}': it has no section operators; {repair}"])
     robots = place(scenario, np.random.default_rng(0))
     config = agent_configs(scenario, robots, equipped=False)[-1]  # knows all
     names = [peer.name for peer in config.roster]
@@ -220,6 +223,8 @@ def desk(
         if len(words) == 2 and words[0] in ZONE_ORDERS and words[1] not in zones:
             raise InputError([unknown_zone(words[1], zones)])
         body = body_from(_located(words, world), names, lambda who: _identity(scenario, who, seal, keys), to)
+        if world.agreement is None and not (isinstance(body, Order) and body.action in DIRECT):
+            raise InputError([f"the order is '{words[0]}', but {NEEDS_LOG}"])
         if isinstance(body, Order) and (why := check(body)):
             raise InputError([why])
         sent = dated(body, 2**45) if isinstance(body, Order) else body
@@ -338,6 +343,8 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
 def said(ruling: Ruling) -> str:
     """Format a ruling for the operator."""
     where = f"entry {ruling.index} of the log" if ruling.index else "provisionally, by the robot that received it"
+    if ruling.index > REAL:  # the number of a direct order
+        where = "by a robot, which relays it to the others"
     if ruling.allowed:
         return f"{ruling.author}: {ruling.action}: allowed, {where}"
     return f"{ruling.author}: {ruling.action}: denied, {where}: {ruling.why}"

@@ -22,13 +22,17 @@ class OperatorsSystem(System):
         return problems(scenario)
 
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
-        """Return the settings if an operator has a role, and the world has authentication and a log."""
+        """Return the settings if an operator has a role, and the world has authentication."""
+        if scenario.security is None or all(operator.role is None for operator in scenario.operators):
+            return None
+        if scenario.agreement is None:
+            from swarm_consensus.systems.operators.direct_component import DirectOrdersComponent
+
+            return Equipment(DirectOrdersComponent, None)
         from swarm_consensus.systems.operators.component import OperatorsComponent
         from swarm_consensus.systems.operators.configuration import orders_of
 
-        may = any(operator.role is not None for operator in scenario.operators)
-        obeys = may and scenario.security is not None and scenario.agreement is not None
-        return Equipment(OperatorsComponent, orders_of(scenario)) if obeys else None
+        return Equipment(OperatorsComponent, orders_of(scenario))
 
     def devices(self, site: Any) -> Iterator[Any]:
         from swarm_consensus.systems.operators.device import Attackers, GroundStations
