@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import shlex
 import sys
 import time
 from collections.abc import Sequence
@@ -13,10 +14,11 @@ from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, seconds, whole
+from swarm_consensus.cli.station import FLEET_FOLDER
 from swarm_consensus.ground_station.fleet.starter import HOME, SETUPS, copy_command
 
 if TYPE_CHECKING:
-    from swarm_consensus.ground_station.fleet.folders import Made
+    from swarm_consensus.ground_station.fleet.writing import Made
     from swarm_consensus.robot.admission.notices import WordKind
     from swarm_consensus.scenario import Scenario
 
@@ -30,17 +32,22 @@ def add_fleet(subcommands: Any) -> None:
     parser = subcommands.add_parser("fleet", help="create the robots' folders; change the fleet and its site")
     actions = parser.add_subparsers(metavar="ACTION", required=True, parser_class=Parser)
     new = actions.add_parser("make", help="create or update the folders; existing keys are kept")
+    new.description = (
+        "Write one folder per robot. A world without operators gets the administrator admin. A fleet that exists keeps "
+        "the arguments and options that it was made with, unless you give them anew; NAME:= removes an argument."
+    )
     new.add_argument("world", metavar="WORLD", help="world file, or the name of a world")
     examples = "for robot.launch.py: link:=udp, base:=clearpath, driver:=mavlink connection:=/dev/ttyACM0,115200"
     examples += "; {robot} becomes each robot's name, and {number} its place in the world file, from 1"
     new.add_argument("arguments", nargs="*", metavar="NAME:=VALUE", help=examples)
     new.add_argument("--out", default="fleet", metavar="DIR", help="output folder (default: fleet)")
     new.add_argument("--keys", metavar="DIR", help="folder of existing public keys, e.g. generated on the robots")
-    new.add_argument("--seed", type=whole(0), default=0, metavar="S", help="seed of start positions (default: 0)")
+    new.add_argument("--seed", type=whole(0), metavar="S", help="seed of start positions (default: 0)")
     new.add_argument("--domain", type=whole(0), metavar="N", help="ROS_DOMAIN_ID (default: each robot's own)")
-    new.add_argument("--user", default="robot", metavar="NAME", help="user account on the robots (default: robot)")
+    new.add_argument("--user", metavar="NAME", help="user account on the robots (default: robot)")
     setups = f"ROS setup scripts that each robot sources if they exist (default: {' '.join(SETUPS)})"
-    new.add_argument("--setup", nargs="+", default=SETUPS, metavar="FILE", help=setups)
+    new.add_argument("--setup", nargs="+", metavar="FILE", help=setups)
+    new.add_argument("--reset", action="store_true", help="forget the arguments and options of the existing fleet")
     new.set_defaults(command=_make)
     checker = actions.add_parser("check", help="list what each folder lacks; exit status 1 if any is incomplete")
     checker.add_argument(
@@ -90,14 +97,18 @@ def _add_update(actions: Any) -> None:
 
 def _make(args: argparse.Namespace) -> int:
     from swarm_consensus.errors import InputError  # noqa: PLC0415 - lazy imports keep --help fast
-    from swarm_consensus.ground_station.fleet.folders import GROUND, make  # noqa: PLC0415
-    from swarm_consensus.ground_station.fleet.starter import Starting  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.folders import make  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.record import DISPATCH, GROUND  # noqa: PLC0415
+    from swarm_consensus.ground_station.fleet.settings import GivenSettings, fleet_settings  # noqa: PLC0415
 
     if args.domain is not None and args.domain > _DOMAIN:
         raise InputError([f"--domain is {args.domain}, must be from 0 to {_DOMAIN}"])
-    startup = Starting(tuple(args.arguments), tuple(args.setup), args.domain, args.user)
+    setups = None if args.setup is None else tuple(args.setup)
+    given = GivenSettings(tuple(args.arguments), setups, args.domain, args.user, args.seed, args.reset)
+    settings = fleet_settings(Path(args.out), given)
     known = None if args.keys is None else Path(args.keys)
-    made = make(args.world, Path(args.out), startup, known, args.seed)
+    made = make(args.world, Path(args.out), settings.starting, known, settings.seed)
+    sys.stdout.writelines(f"{line}\n" for line in settings.report)
     for robot in made.robots:
         start = ", ".join(f"{value:g}" for value in robot.position[: robot.model.dims].round(3).tolist())
         where = "anywhere" if made.anywhere else f"at {start} m, faces {robot.heading:.2f} rad"
@@ -109,13 +120,27 @@ def _make(args: argparse.Namespace) -> int:
         sys.stdout.write(f"{made.folder / name}: key of a device (dock or job executor)\n")
     with_keys = f", with the keys of {', '.join(made.people)}" if made.people else ""
     sys.stdout.write(f"{made.folder / GROUND}: ground station{with_keys}\n")
+    if made.dispatcher:
+        sys.stdout.write(f"{made.folder / DISPATCH}: gateway, with the key of {made.dispatcher}\n")
     _say_modules(made)
     for robot in made.robots[:1]:
-        _say_copy(made, "each to its robot", robot.name, args.user, made.elsewhere)
+        _say_copy(made, "each to its robot", robot.name, settings.starting.user, made.elsewhere)
+    _say_commands(made)
     for name in made.strays:
         sys.stderr.write(f"swarm: note: {made.folder / name} belongs to no robot of this world\n")
     sys.stderr.writelines(f"swarm: warning: {text}\n" for text in made.warnings)
     return SUCCESS
+
+
+def _say_commands(made: Made) -> None:
+    from swarm_consensus.ground_station.fleet.record import GROUND, WORLD  # noqa: PLC0415
+
+    world = "" if made.folder == Path(FLEET_FOLDER) else f" --scenario {shlex.quote(str(made.folder / GROUND / WORLD))}"
+    if made.starts_armed:
+        sys.stdout.write("The world has armed: true, so the robots move or take off as soon as they are switched on\n")
+    else:
+        sys.stdout.write(f"The robots start disarmed. To let them move: swarm command arm{world}\n")
+    sys.stdout.write(f"To stop all robots: swarm command halt{world}\n")
 
 
 def _say_modules(made: Made) -> None:

@@ -358,7 +358,6 @@ def _describe(name: str, scenario: Scenario, scaling: str) -> None:
     from swarm_consensus.scenario.checks.fleet import placeholders  # noqa: PLC0415
     from swarm_consensus.scenario.checks.missions import mission_summary  # noqa: PLC0415
     from swarm_consensus.scenario.checks.progress import progress_warnings  # noqa: PLC0415
-    from swarm_consensus.scenario.checks.sortie import takeoff_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.systems import systems_of  # noqa: PLC0415
 
@@ -370,7 +369,6 @@ def _describe(name: str, scenario: Scenario, scaling: str) -> None:
     if is_real_site:
         sys.stdout.writelines(f"{name}: note: {note}\n" for note in placeholders(scenario))
     sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))
-    sys.stderr.writelines(f"swarm: warning: {name}: {warning}\n" for warning in takeoff_warnings(scenario))
     if scenario.radio.rate_mbit_s is not None:
         from swarm_consensus.run.airtime import predict_airtime  # noqa: PLC0415 - loads the simulator
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from swarm_consensus.network.keys import SEED, KeyFault, PrivateKey, PublicKey
 from swarm_consensus.network.replay import Mark
 from swarm_consensus.network.seal import LARGEST_EPOCH, Identity
-from swarm_consensus.utilities.whole_file import sync_folder, write_durably
+from swarm_consensus.utilities.whole_file import create_durably, write_durably
 
 PRIVATE, PUBLIC, GROUP, EPOCH, MARKS, ADDED = ".key", ".pub", ".group", ".epoch", ".marks", ".added"
 LARGEST = 1_000_000  # bytes; 10,000 marks
@@ -43,17 +43,21 @@ def new_key(folder: Path, name: str, expires: int = 0) -> PublicKey:
     """Create `name.key` (0600), `name.pub` and `name.epoch` for a robot or an operator.
 
     The folder is created (0700) if necessary. Others reject the key from the Unix time `expires` on; 0 means never.
-    Raises `KeyFault` if a key of this name exists.
+    The public key is written last, and a private key without one is kept, so a repetition completes an interrupted call.
+    Raises `KeyFault` if a public key of this name exists.
     """
     _checked(name)
     _make(folder)
-    for path in (folder / (name + ending) for ending in (PRIVATE, EPOCH, PUBLIC)):
-        if path.exists():  # check all three first, so that files of two keys are never mixed
-            raise KeyFault(f"{path}: exists; a key is never overwritten")
-    seed = os.urandom(SEED)
-    public = PrivateKey(seed).public
-    _create(folder / (name + PRIVATE), "private key", {"name": name, "seed": seed.hex()}, 0o600)
-    _create(folder / (name + EPOCH), "epoch", {"name": name, "epoch": "0"}, 0o600)
+    private = folder / (name + PRIVATE)
+    if (folder / (name + PUBLIC)).exists():
+        raise KeyFault(f"{private if private.exists() else folder / (name + PUBLIC)}: exists; a key is never overwritten")
+    if not private.exists():
+        begin_epochs(folder, name)
+        _create(private, "private key", {"name": name, "seed": os.urandom(SEED).hex()}, 0o600)
+    try:
+        public = private_key(folder, name).public
+    except KeyFault as fault:
+        raise KeyFault(f"{fault}; if no robot or operator uses this key yet, delete the file") from None
     fields = {"name": name, "key": public.raw.hex(), "expires": str(expires)}
     _create(folder / (name + PUBLIC), "public key", fields, 0o644)
     return public
@@ -197,17 +201,11 @@ def _checksum(body: str) -> str:
 
 def _create(path: Path, what: str, fields: Mapping[str, str], mode: int) -> None:
     try:
-        handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, mode)
+        create_durably(path, _text(what, fields), mode)
     except FileExistsError:
         raise KeyFault(f"{path}: exists; a key is never overwritten") from None
     except OSError as error:
         raise KeyFault(f"{path}: cannot be created: {error.strerror}") from None
-    with os.fdopen(handle, "wb") as file:
-        os.fchmod(file.fileno(), mode)  # regardless of the umask
-        file.write(_text(what, fields))
-        file.flush()
-        os.fsync(file.fileno())
-    sync_folder(path.parent)
 
 
 def replace_file(path: Path, data: bytes) -> None:

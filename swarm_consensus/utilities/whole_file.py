@@ -3,11 +3,22 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
-from contextlib import contextmanager
+import stat
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 PARTIAL = ".partial"  # suffix of a file that is being written
+
+
+@dataclass(frozen=True, slots=True)
+class WholeFile:
+    """The content of a file, and its permissions; None keeps those of the file that it replaces."""
+
+    data: bytes
+    mode: int | None = None
 
 
 @contextmanager
@@ -26,13 +37,47 @@ def write_durably(path: Path, data: bytes, mode: int | None = None) -> None:
 
     `mode` gives its permissions, regardless of the umask. Raises `OSError`.
     """
-    with replacing(path) as partial, partial.open("wb") as file:
+    with replacing(path) as partial:
+        _write(partial, data, mode)
+    sync_folder(path.parent)
+
+
+def create_durably(path: Path, data: bytes, mode: int) -> None:
+    """Create a file as `write_durably` replaces one. Raises `FileExistsError` if the name is taken."""
+    handle, name = tempfile.mkstemp(PARTIAL, path.name, path.parent)
+    os.close(handle)
+    try:
+        _write(Path(name), data, mode)
+        os.link(name, path)
+    finally:
+        os.unlink(name)
+    sync_folder(path.parent)
+
+
+def write_together(files: Mapping[Path, WholeFile]) -> None:
+    """Replace the files whose content differs, in the given order, and only once all of them are on the disk.
+
+    A full disk therefore changes none. Raises `OSError` with the name of the file.
+    """
+    changed = {path: file for path, file in files.items() if not path.exists() or path.read_bytes() != file.data}
+    with ExitStack() as stack:
+        for path, file in reversed(changed.items()):  # the stack replaces the last file first
+            mode = stat.S_IMODE(path.stat().st_mode) if file.mode is None and path.exists() else file.mode
+            try:
+                _write(stack.enter_context(replacing(path)), file.data, mode)
+            except OSError as error:
+                raise OSError(error.errno, error.strerror, str(path)) from None
+    for folder in {path.parent for path in changed}:
+        sync_folder(folder)
+
+
+def _write(path: Path, data: bytes, mode: int | None) -> None:
+    with path.open("wb") as file:
         if mode is not None:
             os.fchmod(file.fileno(), mode)
         file.write(data)
         file.flush()
         os.fsync(file.fileno())
-    sync_folder(path.parent)
 
 
 def sync_folder(folder: Path) -> None:

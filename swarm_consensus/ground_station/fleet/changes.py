@@ -9,7 +9,8 @@ from typing import Any
 from msgspec import structs
 
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.ground_station.fleet.folders import Made, extended, with_robot, write_fleet
+from swarm_consensus.ground_station.fleet.world_text import extended, with_robot
+from swarm_consensus.ground_station.fleet.writing import Made, write_fleet
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 from swarm_consensus.network.key_files import PUBLIC
 from swarm_consensus.robot.identity import Sealing
@@ -22,7 +23,6 @@ from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import use_copies
 
 _AGAIN = "run 'swarm fleet make' and copy the folders to the robots"
-_SEALS: dict[str, Sealing] = {"seal:=identity": "identity", "seal:=group": "group", "seal:=none": "none"}
 
 
 def read_fleet(fleet: Path) -> tuple[Record, Scenario]:
@@ -36,11 +36,6 @@ def read_fleet(fleet: Path) -> tuple[Record, Scenario]:
         raise InputError([f"{path}: differs from what 'swarm fleet' last wrote; {_AGAIN}"])
     use_copies(fleet / GROUND)
     return record, record.scenario(str(path))
-
-
-def seal_of(record: Record) -> Sealing:
-    """Return how the robots of a fleet authenticate their frames."""
-    return _SEALS[next(filter(_SEALS.__contains__, reversed(record.starting.arguments)), "seal:=identity")]
 
 
 def open_fleet(fleet: Path) -> tuple[Record, Scenario]:

@@ -9,9 +9,9 @@ from pathlib import Path
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.additions import load_additions
-from swarm_consensus.ground_station.fleet.folders import operators_of
+from swarm_consensus.ground_station.fleet.writing import dispatcher_of, operators_of
 from swarm_consensus.ground_station.fleet.modules import copy_problems, own_modules, read_manifest
-from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, WORLD, read_record, version_of
+from swarm_consensus.ground_station.fleet.record import DISPATCH, GROUND, KEYS, WORLD, read_record, version_of
 from swarm_consensus.ground_station.fleet.starter import robot_of
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import EPOCH, PRIVATE, PUBLIC
@@ -77,7 +77,7 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
     start, keys = folder / "start", folder / KEYS
     name = robot_of(start.read_text(encoding="utf-8", errors="replace")) if start.exists() else folder.name
     owners = [name] if name in (*robots, *devices) else [*operators] if folder.name == GROUND else []
-    if not owners and folder.name != GROUND:
+    if not owners and folder.name not in (GROUND, DISPATCH):
         yield f"{name} is not a robot of {WORLD}{nearest(name, robots)}; remove the folder, or add the robot"
         return
     if name in robots and not start.exists():
@@ -85,6 +85,8 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
     yield from _not_copied(folder, scenario)
     for owner in owners:
         yield from _private(keys, owner)
+    if folder.name == DISPATCH and (signer := dispatcher_of(scenario)) and not (keys / (signer + PRIVATE)).exists():
+        yield f"{KEYS}/{signer}{PRIVATE} is missing: {MAKE}"
     fleet = [FLEET] if scenario.control.starts == "anywhere" else []
     if fleet and folder.name == GROUND:
         yield from _private(keys, FLEET)

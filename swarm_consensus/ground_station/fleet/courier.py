@@ -7,7 +7,8 @@ from pathlib import Path
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.additions import additions_of, load_additions
-from swarm_consensus.ground_station.fleet.changes import open_fleet, seal_of
+from swarm_consensus.ground_station.fleet.changes import open_fleet
+from swarm_consensus.ground_station.fleet.record import seal_of
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS
 from swarm_consensus.network import key_files
 from swarm_consensus.network.kinds import SEALED
@@ -82,7 +83,7 @@ class Courier:
             raise InputError([f"{fleet}: no robot is named '{name}'{nearest(name, self._names)}"])
         if "parked" in kinds and not scenario.parking_m:
             raise InputError([f"--parked needs parking_m in the world file, which '{scenario.name}' lacks"])
-        seal = seal_of(record)
+        seal = seal_of(record, scenario)
         self._key = None if seal == "none" else key_files.private_key(keys, FLEET)
         self._verifier = listener(scenario, self._names, seal, keys)
         if seal == "none" and scenario.security is None:

@@ -195,17 +195,16 @@ def read_files(files: Mapping[str, Path]) -> dict[str, bytes]:
     return contents | {MANIFEST: msgspec.json.format(msgspec.json.encode(manifest)) + b"\n"} if files else {}
 
 
-def remove_outdated(folder: Path, contents: Mapping[str, bytes]) -> None:
-    """Delete the copies in a folder that are not among the `contents`, and the bytecode of all copies."""
-    listed = read_manifest(folder)
-    for path in listed:
+def outdated_copies(folder: Path, contents: Mapping[str, bytes]) -> Iterator[Path]:
+    """Yield the copies in a folder that are not among the `contents`, and the bytecode of all copies."""
+    for path in read_manifest(folder):
         file = folder / path
         if file.suffix == ".py":  # Python overlooks an edit that keeps the size and the second
-            Path(cache_from_source(str(file))).unlink(missing_ok=True)
+            yield Path(cache_from_source(str(file)))
         if path not in contents:
-            file.unlink(missing_ok=True)
+            yield file
     if MANIFEST not in contents:
-        (folder / MANIFEST).unlink(missing_ok=True)
+        yield folder / MANIFEST
 
 
 def copy_problems(folder: Path) -> Iterator[str]:

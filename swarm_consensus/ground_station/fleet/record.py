@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, cast, get_args
 
 import msgspec
 
@@ -12,11 +12,14 @@ from swarm_consensus.errors import UNREADABLE, InputError
 from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.network.key_files import replace_file
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, launch_values, read_link
+from swarm_consensus.robot.identity import Sealing
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.key_sources import hardware_seal
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import Purpose
 
 GROUND = "ground-station"  # the operators' folder; cannot clash with a robot, whose name has no '-'
+DISPATCH = "task-gateway"  # the folder of the computer that runs the gateway
 WORLD, KEYS, RECORD = "world.yaml", "keys", "fleet.json"
 VERSION = 4  # folders of version 1 have no record and no fleet key; for versions 2 and 3, see `Record.scenario`
 
@@ -34,10 +37,17 @@ class Record(Version, frozen=True):
     starting: Starting
     retired: tuple[str, ...] = ()
     sources: dict[str, str] = {}  # the original of each copied module, relative to the fleet's folder
+    seed: int = 0  # of the start poses of groups
 
     def scenario(self, source: str = WORLD) -> Scenario:
         """Return the world with the defaults that the fleet was made with, or raise `InputError`."""
         return parse(self.world, source, version=self.version, purpose=Purpose.READ)
+
+
+def seal_of(record: Record, scenario: Scenario) -> Sealing:
+    """Return how the robots of a fleet authenticate their frames; `scenario` is that of the record."""
+    given = record.starting.argument("seal")
+    return cast("Sealing", given) if given in get_args(Sealing) else hardware_seal(scenario, record.version)
 
 
 def version_of(folder: Path) -> int:

@@ -12,9 +12,10 @@ from msgspec import structs
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.client.questions import Steps
 from swarm_consensus.ground_station.client.swarm_client import SwarmClient
-from swarm_consensus.ground_station.fleet.changes import read_fleet, seal_of
-from swarm_consensus.ground_station.fleet.folders import write_file, write_fleet
-from swarm_consensus.ground_station.fleet.record import GROUND, KEYS
+from swarm_consensus.ground_station.fleet.changes import read_fleet
+from swarm_consensus.ground_station.fleet.administrator import with_administrator
+from swarm_consensus.ground_station.fleet.writing import write_fleet
+from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, seal_of
 from swarm_consensus.ground_station.fleet.site_difference import consequences, differences
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PrivateKey
@@ -66,11 +67,13 @@ class FleetUpdate:
         self._source = world
         self._tell = tell
         self.record, self._scenario = read_fleet(fleet)
-        self.seal = seal_of(self.record)
+        self.seal = seal_of(self.record, self._scenario)
         self.keys = fleet / GROUND / KEYS
         self._robots = place(self._scenario, np.random.default_rng(0))
         look_in(folder_of(path := find_world(world)))
         self._wanted, self._floor_plan = with_floor_plan(load(path, moves=True))
+        if self._scenario.operators:
+            self._wanted = with_administrator(self._wanted)
         self._review(self._scenario, {})
         self._key = self._key_of(operator)
         self.on_review: Callable[[Scenario, Scenario], None] = lambda *_: None
@@ -159,9 +162,7 @@ class FleetUpdate:
     def _write_folders(self) -> None:
         updated = structs.replace(self._scenario, **{key: getattr(self._wanted, key) for key in _KEYS.split()})
         if updated != self._scenario:
-            write_fleet(self._fleet, structs.replace(self.record, world=dump(updated)))
-            for name, data in self._floor_plan.items():
-                write_file(self._fleet / GROUND / name, data)
+            write_fleet(self._fleet, structs.replace(self.record, world=dump(updated)), station_files=self._floor_plan)
             self._tell(f"The folders in {self._fleet} have the new site; the robots need no copy")
 
     def failure(self, client: SwarmClient, wait: float) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -87,6 +88,10 @@ class Starting:
     domain: int | None = None  # ROS_DOMAIN_ID; None: keep the robot's setting
     user: str = "robot"  # account on the robots' computers
 
+    def argument(self, name: str) -> str:
+        """Return the value of a launch argument, or ''."""
+        return dict(each.partition(":=")[::2] for each in self.arguments).get(name, "")
+
 
 def arguments_of(robot: str, number: int, how: Starting) -> list[str]:
     """Return a robot's launch arguments, with its name for ``{robot}`` and its `number`, from 1, for ``{number}``."""
@@ -110,15 +115,7 @@ def files(robot: str, how: Starting, number: int = 1) -> dict[str, str]:
 
     Raises `InputError` if a launch argument is malformed, selects an invalid link, or is set by the script itself.
     """
-    problems = []
-    for argument in how.arguments:
-        found = _ARGUMENT.fullmatch(argument)
-        if found is None:
-            problems.append(f"'{argument}' must be NAME:=VALUE, an argument of robot.launch.py")
-        elif found[1] in OURS:
-            problems.append(f"'{argument}': {found[1]} is set by each robot's start script; leave it out")
-    if problems:
-        raise InputError(problems)
+    check_arguments(how.arguments)
     read_link(launch_values(how.arguments))
     arguments = "".join(f"{shlex.quote(each)} " for each in arguments_of(robot, number, how))
     return {
@@ -127,13 +124,26 @@ def files(robot: str, how: Starting, number: int = 1) -> dict[str, str]:
     }
 
 
+def check_arguments(arguments: Sequence[str]) -> None:
+    """Raise `InputError` if a launch argument is malformed, or is set by the start script itself."""
+    problems = []
+    for argument in arguments:
+        found = _ARGUMENT.fullmatch(argument)
+        if found is None:
+            problems.append(f"'{argument}' must be NAME:=VALUE, an argument of robot.launch.py")
+        elif found[1] in OURS:
+            problems.append(f"'{argument}': {found[1]} is set by each robot's start script; leave it out")
+    if problems:
+        raise InputError(problems)
+
+
 def is_unicast(how: Starting) -> bool:
     """Return whether frames go to single addresses, at each of which only one socket gets them."""
     return not {MULTICAST, BROADCAST}.intersection(read_link(launch_values(how.arguments)).destinations)
 
 
 def gateway_script(operator: str, how: Starting) -> str:
-    """Return the script that starts a gateway from the ground station's folder, or from a copy with another name."""
+    """Return the script that starts a gateway from the folder that holds it."""
     given = [each.partition(":=") for each in how.arguments]
     options = "".join(f"--{name} {shlex.quote(value)} " for name, _, value in given if name in _OF_A_STATION)
     return _GATEWAY.format(operator=shlex.quote(operator), options=options, **_environment(how))

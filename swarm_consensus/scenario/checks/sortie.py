@@ -74,27 +74,3 @@ def _field_problems(path: str, fault: SortieFault) -> Iterator[str]:
         value = getattr(fault, field)
         if kind != fault.kind and value is not None and value is not False:
             yield f"{path}.{field} is given, but applies only to the kind {kind}, not to {fault.kind}: remove it"
-
-
-def takeoff_warnings(scenario: Scenario, deployed: bool = False) -> Iterator[str]:
-    """Yield a warning if real drones would take off without an order. Such a world is still valid.
-
-    Parameters
-    ----------
-    scenario
-        A world that has passed its checks.
-    deployed
-        True if the world is known to run on hardware. Otherwise an ideal multirotor, which has neither inertia nor a
-        command timeout, is taken to exist only in simulation.
-    """
-    models = {entry.vehicle: model_of(scenario, entry.vehicle) for entry in scenario.robots}
-    drones = [
-        name
-        for name, model in models.items()
-        if model.kind == "multirotor" and (deployed or model.trails or model.silence > 0.0)
-    ]
-    if scenario.armed is not False and drones:
-        yield (
-            f"armed is true (the default), so real drones ({', '.join(drones)}) take off at boot without an order:"
-            " set 'armed: false' to keep them on the ground until they are armed"
-        )
