@@ -239,6 +239,8 @@ def _add_calibrate(parser: argparse.ArgumentParser) -> None:
         help="cmd_vel is TwistStamped (default) or Twist",
     )
     parser.add_argument("--odom", default="odom", metavar="TOPIC", help="odometry topic (default: odom)")
+    centre = "frame at the robot's centre, if odometry describes a sensor (default: base_link or base_footprint)"
+    parser.add_argument("--body-frame", default="", metavar="FRAME", help=centre)
     parser.add_argument("--cmd-vel", default="cmd_vel", metavar="TOPIC", help="command topic (default: cmd_vel)")
     parser.add_argument("--sim-time", action="store_true", help="use simulation time from /clock")
     parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="driver timeout, s (default: 15)")
@@ -444,7 +446,7 @@ def _calibrate(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.vehicles.calibration.plan import Plan, announced, check_file, confirm, written  # noqa: PLC0415
 
-    fields = ("robot", "kind", "speed", "room", "radius", "stamped", "odom", "cmd_vel", "sim_time")
+    fields = ("robot", "kind", "speed", "room", "radius", "stamped", "odom", "cmd_vel", "sim_time", "body_frame")
     plan = Plan(**{name: getattr(args, name) for name in fields})
     out = None if args.out is None else Path(args.out)
     if out is not None:

@@ -50,6 +50,7 @@ class SessionHeader(msgspec.Struct, frozen=True, kw_only=True):
     group: bytes  # ID of the group key, if frames are authenticated with one
     has_storage: bool  # False: the agent keeps its log in memory, or has none
     modules: dict[str, str] = {}  # digests of the world's local modules by path
+    planned_speeds: tuple[float, ...] = ()  # m/s, as in `AgentConfig`; empty unless assumed brakes limit a robot
     starts_armed: bool = True  # False: it waits for an order to arm, although the world file may not say so
 
     def __post_init__(self) -> None:

@@ -219,5 +219,6 @@ def _header(config: AgentConfig, has_storage: bool, secrets: Secrets | None, wor
         epoch=0 if secrets is None else secrets.epoch,
         group=group_name(secrets.group) if secrets is not None and is_group else b"",
         has_storage=has_storage,
+        planned_speeds=config.planned_speeds,
         starts_armed=config.armed,
     )

@@ -25,6 +25,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.messages import VelocityCommand
+from swarm_consensus.scenario.assumed_brakes import with_speeds
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import group_secret
 from swarm_consensus.scenario.placement import placed_roster
@@ -127,6 +128,8 @@ def _config(session: FlightSession, plugins: Collection[str]) -> AgentConfig:
     if header.index >= len(configs):
         raise FlightRecordError(f"{session.segments[0]}: its world has no robot {header.robot!r}")
     config = configs[header.index]
+    if header.planned_speeds:
+        config = with_speeds(config, header.roster[header.index].speed, header.planned_speeds)
     return replace(
         config,
         roster=header.roster,

@@ -96,6 +96,7 @@ class Odometry:
     orientation: Array  # (4,) quaternion x, y, z, w, body to world
     velocity: Array  # (3,) m/s, body frame (forward, left, up)
     angular_velocity: Array  # (3,) rad/s, body frame
+    deviation: float = 0.0  # m, standard deviation of the position in its worst horizontal direction; 0: unknown
 
 
 class VelocityCommand(msgspec.Struct, frozen=True, gc=False):

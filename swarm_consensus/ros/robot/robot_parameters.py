@@ -29,11 +29,12 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Person, Secrets, Trust
 from swarm_consensus.robot.sortie.local_orders import may_rejoin
 from swarm_consensus.scenario import Scenario, Security
+from swarm_consensus.scenario.assumed_brakes import on_hardware
 from swarm_consensus.scenario.checks.emulation import emulated_radio
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
 from swarm_consensus.scenario.placement import place, placed_roster
-from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.find import folder_version, load
 from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
 
 if TYPE_CHECKING:
@@ -69,6 +70,7 @@ class RobotParameters:
     record_mb: int = DEFAULT_MB
     navigation: str = field(default="own", kw_only=True)
     nav2_namespace: str = field(default="", kw_only=True)
+    use_covariance: bool = field(default=True, kw_only=True)
     network: LinkSettings = LinkSettings()  # the parameters link, peers, interface and on_board
     disk: int = 0  # no ROS parameter: added to the disk ID of a simulated robot whose computer was replaced
 
@@ -86,6 +88,7 @@ PARAMETERS = {
     "cmd_vel_frame": (str, "frame_id of cmd_vel; with map, velocities are east, north, up; default: ROBOT/base_link"),
     "world_frame": (str, "The frame of the world file's coordinates; default: map or world"),
     "body_frame": (str, "The frame at the robot's centre; default: base_link, base_footprint, or odom's child frame"),
+    "use_covariance": (bool, "Whether the position error in the covariance of odom or amcl_pose widens the margins"),
     "battery_full": (float, "The field percentage of a full battery, 1.0 or 100.0; 0.0: detected"),
     "rejoin": (bool, "Whether this is a restart during a mission, so that links are not derived from start positions"),
     "storage": (str, "Folder of the persistent state and the replicated log; default: facts beside the world file"),
@@ -153,6 +156,7 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         cmd_vel_frame=given.get("cmd_vel_frame", ""),
         world_frame=given.get("world_frame", ""),
         body_frame=given.get("body_frame", ""),
+        use_covariance=given.get("use_covariance", True),
         battery_full=full,
         rejoin=given.get("rejoin", False),
         storage=Path(given["storage"]) if given.get("storage") else None,
@@ -260,6 +264,8 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
     if trust is not None and params.seal != "simulated":
         config = replace(config, additions=load_additions(_key_folder(params), scenario, trust))
     config = replace(config, trust=trust, room=room_in(params.mtu))
+    if params.is_real:
+        config = on_hardware(config, scenario, robots, folder_version(params.scenario))
     storage = None
     if config.founders is not None:
         from swarm_consensus.agreement.storage import NUMBERED  # noqa: PLC0415 - not all robots share a log

@@ -28,6 +28,7 @@ from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
 from swarm_consensus.systems.operators.proposer_turns import ProposerTurns
 from swarm_consensus.systems.operators.roles import ALL, Order
 from swarm_consensus.systems.operators.status import RecentRulings
+from swarm_consensus.systems.operators.world_objections import WorldObjections
 from swarm_consensus.systems.operators.zone_orders import ZoneFollower
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.utilities.arrays import Array
@@ -99,16 +100,7 @@ class OperatorsComponent(SystemComponent, SiteFollower):
 
     def follow_site(self, settings: OperatorConfig, robot: RobotContext, is_new_map: bool) -> None:
         """Replicas may have different sites, so the robot that proposes an order checks it against its own."""
-        present, machine = (
-            OrderValidator(robot.config, settings.goals, settings.sites, settings.behaviour),
-            self.desk.machine,
-        )
-
-        def objection(order: Order) -> str:
-            present.fleet = self.validator.fleet
-            return "" if self.validator.knows_site() else present(order, machine.standing)
-
-        self.desk.site_objection = objection
+        self.desk.world_objections = WorldObjections(robot.config, settings.goals, settings.sites, settings.behaviour)
 
     def open_journal(self) -> None:
         """Open the journal that belongs to the stored log."""

@@ -54,6 +54,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
     Behave,
     Fence,
+    FleetLimits,
     OrderValidator,
     args_of,
     band_of,
@@ -79,7 +80,11 @@ from swarm_consensus.systems.operators.roles import (
     concerns,
     ruling_of,
 )
+<<<<<<< ours
 from swarm_consensus.systems.operators.stops import DESCENTS, copy_stops
+=======
+from swarm_consensus.systems.operators.world_objections import WorldObjections
+>>>>>>> theirs
 
 COMMANDS = "commands"  # name of the state machine
 OBEYED = "obeyed"  # file of the orders that a robot resumes after a restart
@@ -241,7 +246,7 @@ class OrderDesk:
         self.is_apart = False  # it holds a territory, or is in a dead spot
         self.release_objection: Callable[[Order], str] = lambda _: ""  # why a `release` is impossible, or ''
         self.free_objection: Callable[[Order], str] = lambda _: ""  # likewise for a `free`
-        self.site_objection: Callable[[Order], str] = lambda _: ""  # likewise for any, on a site that was updated
+        self.world_objections = WorldObjections(config)
         self.leads = False  # whether this robot is the leader of its log
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
@@ -353,11 +358,14 @@ class OrderDesk:
         new, self._new = [(min(at, tick), data) for at, data in self._new], []
         verdicts = [(self._impossible(data), self._checked(data)) for _, data in new]
         commands = [bring(self._own, *each, None, *verdict) for each, verdict in zip(new, verdicts, strict=True)]
-        if new and (fleet := fleet_of(self._config, self._fleet.is_gone)) != self.machine.fleet:
+        if new and (fleet := self._own_fleet()) != self.machine.fleet:
             both = bring(self._own, *new[0], fleet, *verdicts[0])
             fits = len(new[0][1]) + len(both) - len(bring(self._own, *new[0])) <= self._largest
             commands[:1] = [both] if fits else [bring(self._own, tick, b"", fleet), commands[0]]
         return [pack(COMMANDS, command) for command in commands]
+
+    def _own_fleet(self) -> FleetLimits:
+        return msgspec.structs.replace(fleet_of(self._config, self._fleet.is_gone), proposers_check_world=True)
 
     def _is_ready(self, data: bytes) -> bool:
         return _delegated(data) is None or self._checked(data) is not None
@@ -370,26 +378,30 @@ class OrderDesk:
         """Return this robot's objection to a request, shortened to fit into the same log entry, or None."""
         request = read_request(data)
         body = None if request is None or request.author not in self.machine.roles.people else body_of(request)
-        if not isinstance(body, Order) or body.action in RESTRAINTS:
+        if not isinstance(body, Order) or body.action in RESTRAINTS - {"fence"}:
             return None
         try:
-            why, index = self._check(body)
+            found = self.world_objections(body, self._own_fleet()) or self._check(body)
         except Exception as error:  # otherwise one order would stop every robot that hears it
-            why, index = unchecked(error), 0
-        why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
-        return Objection(why, index) if why else None
+            found = Objection(unchecked(error))
+        if found is None:
+            return None
+        why = found.why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
+        if why:
+            return msgspec.structs.replace(found, why=why)
+        return None if found.fence or found.rests_on_mission else Objection("")
 
-    def _check(self, body: Order) -> tuple[str, int]:
-        """Return the fields of an `Objection`; its reason is '' if there is none."""
+    def _check(self, body: Order) -> Objection | None:
+        """Return the objection that follows from the robot's map, or from what it receives."""
+        if body.action in RESTRAINTS:
+            return None
         checks = {RELEASE: self.release_objection, **dict.fromkeys(DELEGATED, self.machine.delegate.objection)}
         why, fence = checks.get(body.action, self._feasibility)(body), self.machine.standing.get("fence")
-        if not why and body.action not in checks:
-            why = self.site_objection(body)
         if not why and body.action == FREE:
             why = self.free_objection(body)
         if not why and fence is not None and isinstance(args := args_of(fence.order), Fence):
-            return self._feasibility(body, args), fence.index
-        return why, 0
+            return Objection(why, fence.index) if (why := self._feasibility(body, args)) else None
+        return Objection(why) if why else None
 
     def _reply_provisionally(self, request: Request, tick: int) -> None:
         """Send a provisional denial if a pending request is currently not authorised here."""
