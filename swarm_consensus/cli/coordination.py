@@ -13,6 +13,7 @@ from swarm_consensus.cli.background import add_background, background_of
 from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.live import add_live, is_live, live_journal, live_log, print_tables
 from swarm_consensus.cli.parser import FAILED, KEYS, SUCCESS, Parser, day, seconds
+from swarm_consensus.cli.station import WORLD_HELP, station_world, take_fleet_defaults
 from swarm_consensus.cli.system_commands import add_log_source
 from swarm_consensus.errors import InputError, SwarmError
 
@@ -49,10 +50,11 @@ def _add_keys(parser: argparse.ArgumentParser) -> None:
 
 
 def add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
-    parser.add_argument("--keys", metavar="DIR", help=KEYS)
+    keys = "key folder (default: $SWARM_KEYS, or the keys beside the fleet's world file, or ~/.swarm/keys)"
+    parser.add_argument("--keys", metavar="DIR", help=keys)
     parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
-    seal = f"frame authentication; use simulated with '{simulation}' (default: identity)"
-    parser.add_argument("--seal", choices=("identity", "group", "none", "simulated"), default="identity", help=seal)
+    seal = f"frame authentication; use simulated with '{simulation}' (default: as the fleet, or identity)"
+    parser.add_argument("--seal", choices=("identity", "group", "none", "simulated"), help=seal)
 
 
 def _add_command(parser: argparse.ArgumentParser) -> None:
@@ -64,20 +66,20 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
         "| release ROBOT CLAIM, which frees the territory of a robot that is off the site "
         "| close ZONE | reopen ZONE | free [ZONE] --to ROBOT, once that failed robot has been taken off the floor. "
         "home returns each robot to its start, where a drone lands and stops its motors; arm starts the next "
-        "sortie. Use --to to send goto, route, altitude, halt, resume, land, home, arm or disarm to some robots only."
+        "sortie. Use --to to send goto, route, altitude, halt, resume, land, home, arm or disarm to some robots only. "
+        "A fleet without a replicated log takes halt, resume, land, home, arm and disarm."
     )
     parser.add_argument("order", nargs="+", metavar="ORDER", help="the order and its arguments")
     parser.add_argument("--to", nargs="+", default=(), metavar="ROBOT", help="target robots or groups (default: all)")
-    parser.add_argument("--operator", required=True, metavar="NAME", help="operator whose key NAME.key signs the order")
+    signer = "operator whose key NAME.key signs the order (default: the administrator whose key is at hand)"
+    parser.add_argument("--operator", default="", metavar="NAME", help=signer)
     add_sender(parser, "in a simulation: use this robot's radio topics")
     parser.set_defaults(command=_command)
 
 
 def add_sender(parser: argparse.ArgumentParser, robot: str) -> None:
     """Add the options of a command that signs orders, except ``--operator``. `robot` is the help for ``--robot``."""
-    parser.add_argument(
-        "--scenario", required=True, metavar="WORLD", help="world file that the robots run, or a world's name"
-    )
+    parser.add_argument("--scenario", metavar="WORLD", help=WORLD_HELP)
     add_authentication(parser, "swarm run")
     parser.add_argument("--robot", default="", metavar="NAME", help=robot)
     parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="reply timeout, s (default: 15)")
@@ -104,9 +106,7 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
         "signed orders after a login with the code printed in the terminal. Ctrl-C stops the console, not the "
         "robots."
     )
-    parser.add_argument(
-        "world", metavar="WORLD|DIR", help="world file that the robots run, a world's name, or a run folder to replay"
-    )
+    parser.add_argument("world", nargs="?", metavar="WORLD|DIR", help=f"{WORLD_HELP}; or a run folder to replay")
     parser.add_argument("--operator", default="", metavar="NAME", help="operator whose key NAME.key signs orders")
     add_authentication(parser, "swarm run --pace realtime")
     parser.add_argument("--port", type=int, default=8765, metavar="N", help="HTTP port (default: 8765)")
@@ -124,12 +124,11 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
 
 def _console(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
 
     announce = partial(print, flush=True)
     if importlib.util.find_spec("aiohttp") is None:
         raise SwarmError("swarm console needs aiohttp: pip install '.[console]' in the source checkout")
-    if Path(args.world).is_dir():
+    if args.world is not None and Path(args.world).is_dir():
         from swarm_consensus.ground_station.console.played import play  # noqa: PLC0415 - aiohttp is optional
 
         if args.operator:
@@ -140,8 +139,9 @@ def _console(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.station.console_files import ConsoleOptions  # noqa: PLC0415
     from swarm_consensus.ros.station.console_node import serve  # noqa: PLC0415 - ROS is optional
 
+    take_fleet_defaults(args, world := station_world(args.world))
     keys = None if args.keys is None else Path(args.keys)
-    where = find_world(args.world), args.operator, args.seal, keys, args.swarm, args.address, args.port
+    where = world, args.operator, args.seal, keys, args.swarm, args.address, args.port
     serve(ConsoleOptions(*where, args.sim_time, link_of(args, where[0])), announce, partial(background_of, args))
     return SUCCESS
 
@@ -149,11 +149,10 @@ def _console(args: argparse.Namespace) -> int:
 def _command(args: argparse.Namespace) -> int:
     """Sign and send the order, print the rulings, and return the exit status."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
     from swarm_consensus.systems.operators.public import ABOUT, desk, said  # noqa: PLC0415
 
+    take_fleet_defaults(args, scenario := station_world(args.scenario), signs=True)
     keys = None if args.keys is None else Path(args.keys)
-    scenario = find_world(args.scenario)
     side = desk(scenario, args.operator, args.order, args.seal, keys, args.swarm, args.robot, args.to)
     if side.followers:
         who = ", ".join(side.followers)

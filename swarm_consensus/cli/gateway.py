@@ -14,6 +14,7 @@ from typing import Any
 from swarm_consensus.cli.coordination import add_authentication
 from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.parser import SUCCESS, whole
+from swarm_consensus.cli.station import take_fleet_defaults
 from swarm_consensus.errors import InputError, SwarmError
 
 PORT = 8780
@@ -68,6 +69,7 @@ def _gateway(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.station.client_node import serve
     from swarm_consensus.ros.station.console_files import ConsoleOptions
 
+    take_fleet_defaults(args, world)
     keys = None if args.keys is None else Path(args.keys)
     station = ConsoleOptions(world, args.operator, args.seal, keys, args.swarm, link=link_of(args, world))
     serve(station, lambda client: serving(client, where, tell))

@@ -16,6 +16,7 @@ from swarm_consensus.cli.coordination import add_sender
 from swarm_consensus.cli.link import link_of
 from swarm_consensus.cli.live import add_live, is_live, on_board_note, print_status, print_tables, query
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser
+from swarm_consensus.cli.station import station_world, take_fleet_defaults
 from swarm_consensus.errors import InputError
 
 if TYPE_CHECKING:
@@ -63,7 +64,8 @@ def add_task(subcommands: Any) -> None:
         each.add_argument("addressee", metavar="ROBOT", help="name of the robot")
         each.set_defaults(command=_order)
     for each in (add, cancel, redirect, prioritise, *senders):
-        each.add_argument("--operator", default="", metavar="NAME", help="signs, if the world has operators")
+        signer = "signs, if the world has operators (default: the administrator whose key is at hand)"
+        each.add_argument("--operator", default="", metavar="NAME", help=signer)
         add_sender(each, "robot that takes unsigned requests (default: any); in a simulation, also signed ones")
     shown = actions.add_parser("list", help="show the open and the recent tasks of a run or of a running robot")
     shown.add_argument("source", metavar="DIR|ROBOT", help="run folder, finished or not; with --live, a robot")
@@ -95,6 +97,15 @@ def _world(name: str) -> Scenario:
     return scenario
 
 
+def _fleet_world(args: argparse.Namespace) -> Scenario:
+    """Return the world of a command that sends, and complete the command's options from the fleet's folder."""
+    path = station_world(args.scenario)
+    args.scenario = str(path)
+    scenario = _world(args.scenario)
+    take_fleet_defaults(args, path, signs=True)
+    return scenario
+
+
 def _contents(args: argparse.Namespace) -> dict[str, Any]:
     """Return the tasks as the user has written them, by their path in a message."""
     from swarm_consensus.scenario.limits import read_text
@@ -119,7 +130,7 @@ def _add(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.limits import PROBLEMS
     from swarm_consensus.systems.tasks.public import TaskBoard, TaskValidator
 
-    contents, scenario = _contents(args), _world(args.scenario)
+    contents, scenario = _contents(args), _fleet_world(args)
     validator, board, problems = TaskValidator(scenario), TaskBoard(), []
     for path, content in contents.items():
         try:
@@ -155,13 +166,13 @@ def _check_robot(args: argparse.Namespace, scenario: Scenario) -> None:
 
 def _cancel(args: argparse.Namespace) -> int:
     signed = [(f"cancel {name}", methodcaller("cancel", name)) for name in args.names]
-    return _send(args, _world(args.scenario), "cancel", [{"name": name} for name in args.names], signed)
+    return _send(args, _fleet_world(args), "cancel", [{"name": name} for name in args.names], signed)
 
 
 def _redirect(args: argparse.Namespace) -> int:
     from swarm_consensus.systems.tasks.public import TaskValidator
 
-    scenario, request = _world(args.scenario), {"name": args.name, **args.place}
+    scenario, request = _fleet_world(args), {"name": args.name, **args.place}
     signed = f"redirect {args.name}", methodcaller("redirect", TaskValidator(scenario).redirection(request))
     return _send(args, scenario, "redirect", [request], [signed])
 
@@ -169,7 +180,7 @@ def _redirect(args: argparse.Namespace) -> int:
 def _prioritise(args: argparse.Namespace) -> int:
     from swarm_consensus.systems.tasks.public import TaskValidator
 
-    scenario, request = _world(args.scenario), {"name": args.name, "priority": args.priority}
+    scenario, request = _fleet_world(args), {"name": args.name, "priority": args.priority}
     signed = f"prioritise {args.name}", methodcaller("prioritise", TaskValidator(scenario).prioritisation(request))
     return _send(args, scenario, "prioritise", [request], [signed])
 
@@ -178,7 +189,7 @@ def _order(args: argparse.Namespace) -> int:
     from swarm_consensus.scenario.checks.fields import unknown_problems
     from swarm_consensus.scenario.roster import robot_names
 
-    scenario = _world(args.scenario)
+    scenario = _fleet_world(args)
     names = list(robot_names(scenario))
     if problems := list(unknown_problems("ROBOT is", args.addressee, names, "robot")):
         raise InputError(problems)
@@ -195,8 +206,6 @@ def _send(
     from swarm_consensus.scenario.roster import robot_names
     from swarm_consensus.systems.tasks.public import PREFIX, REPLY
 
-    if scenario.operators and not args.operator:
-        raise InputError([f"'{scenario.name}' has operators and takes only signed orders: add --operator NAME"])
     _check_robot(args, scenario)
     check_ros("swarm task")
     if args.operator:

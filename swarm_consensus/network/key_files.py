@@ -50,7 +50,9 @@ def new_key(folder: Path, name: str, expires: int = 0) -> PublicKey:
     _make(folder)
     private = folder / (name + PRIVATE)
     if (folder / (name + PUBLIC)).exists():
-        raise KeyFault(f"{private if private.exists() else folder / (name + PUBLIC)}: exists; a key is never overwritten")
+        raise KeyFault(
+            f"{private if private.exists() else folder / (name + PUBLIC)}: exists; a key is never overwritten"
+        )
     if not private.exists():
         begin_epochs(folder, name)
         _create(private, "private key", {"name": name, "seed": os.urandom(SEED).hex()}, 0o600)

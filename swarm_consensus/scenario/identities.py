@@ -1,16 +1,18 @@
-"""The keys of a simulated swarm, derived from the world's name so that every process gets the same ones.
+"""Builds a robot's trust and secrets from a source of keys, and is that source for a simulation.
 
-No private key has to be stored, so none appears in a recording, a log or a run folder. Anyone with the world file can
-derive them all. They prove nothing outside a simulation, and a robot's node accepts them only with ``seal:=simulated``.
+A simulation's keys derive from the world's name, so that every process gets the same ones, and none appears in a
+recording, a log or a run folder. Anyone with the world file can derive them all. They prove nothing outside a
+simulation, and a robot's node accepts them only with ``seal:=simulated``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
 from functools import lru_cache
 from hashlib import blake2b
 from pathlib import Path
-from typing import Literal
+from typing import Literal, Protocol
 
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import SEED, PrivateKey, PublicKey
@@ -18,7 +20,7 @@ from swarm_consensus.network.replay import MarkShelf, MemoryMarks
 from swarm_consensus.network.seal import Identity, by_group, by_identity
 from swarm_consensus.robot.admission.notices import FLEET, Addition, Word, pack_notice
 from swarm_consensus.robot.devices import EXECUTOR, Voice, dock_device, plain, voice
-from swarm_consensus.robot.identity import Freshness, Person, Secrets, Trust
+from swarm_consensus.robot.identity import Freshness, Person, Sealing, Secrets, Trust
 from swarm_consensus.robot.radio.link_security import FrameVerifier
 from swarm_consensus.scenario import CLOCK_DRIFT, MESH_DELAY_S, Scenario
 from swarm_consensus.scenario.roster import roster_names
@@ -63,31 +65,92 @@ def key_ring(swarm: bytes, names: Sequence[str]) -> tuple[PublicKey, ...]:
     return tuple(simulated_key(swarm, "robot", name).public for name in names)
 
 
+class KeySource(Protocol):
+    """Where a robot's keys come from."""
+
+    @property
+    def swarm(self) -> bytes:
+        """The name that signatures are bound to."""
+
+    @property
+    def seal(self) -> Sealing:
+        """How frames are authenticated."""
+
+    def identity(self, kin: Kin, name: str) -> Identity:
+        """Return the public key of a robot, an operator or a device."""
+
+    def fleet(self) -> Identity | None:
+        """Return the public key that signs changes of the fleet; None if there is none."""
+
+    def private_key(self, robot: str) -> PrivateKey: ...
+
+    def group_secret(self) -> bytes: ...
+
+
+@dataclass(frozen=True, slots=True)
+class SimulatedKeys:
+    """The `KeySource` of a simulation. `expiries` has the time at which an operator's key expires, s, by name."""
+
+    swarm: bytes
+    seal: Sealing
+    expiries: Mapping[str, int] = field(default_factory=dict)
+
+    @classmethod
+    def of(cls, scenario: Scenario) -> SimulatedKeys:
+        seal = "none" if scenario.security is None else scenario.security.seal
+        return cls(swarm_of(scenario), seal, {each.name: each.expires_s or 0 for each in scenario.operators})
+
+    def identity(self, kin: Kin, name: str) -> Identity:
+        return Identity(simulated_key(self.swarm, kin, name).public, self.expiries.get(name, 0))
+
+    def fleet(self) -> Identity:
+        return Identity(simulated_key(self.swarm, "fleet", FLEET).public)
+
+    def private_key(self, robot: str) -> PrivateKey:
+        return simulated_key(self.swarm, "robot", robot)
+
+    def group_secret(self) -> bytes:
+        return group_secret(self.swarm)
+
+
+def trust_from(scenario: Scenario, keys: KeySource) -> Trust | None:
+    """Return the public keys that all robots trust, in a simulation and on hardware; None if nothing is signed."""
+    if scenario.security is None and keys.seal == "none":
+        return None
+    devices = [] if keys.seal == "none" else devices_of(scenario)
+    return Trust(
+        swarm=keys.swarm,
+        seal=keys.seal,
+        roster=tuple(keys.identity("robot", name) for name in roster_names(scenario)),
+        people=tuple(_operators(scenario, keys).items()),
+        freshness=freshness_of(scenario),
+        devices=tuple((name, keys.identity("device", name)) for name in devices),
+        fleet=keys.fleet(),
+    )
+
+
+def secrets_from(keys: KeySource, robot: str, epoch: int, shelf: MarkShelf) -> Secrets:
+    """Return a robot's private state. `shelf` stores its replay marks across crashes."""
+    return Secrets(keys.private_key(robot), epoch, shelf, keys.group_secret() if keys.seal == "group" else b"")
+
+
+def _operators(scenario: Scenario, keys: KeySource) -> dict[bytes, Person]:
+    found = {}
+    for each in scenario.operators:
+        if each.role is not None:
+            identity = keys.identity("operator", each.name)
+            found[identity.key.raw] = Person(each.name, each.role, identity.expires, 0)
+    return found
+
+
 def founders(scenario: Scenario) -> dict[bytes, Person]:
-    """Return the initial operators by public key."""
-    swarm = swarm_of(scenario)
-    return {
-        simulated_key(swarm, "operator", each.name).public.raw: Person(each.name, each.role, each.expires_s or 0, 0)
-        for each in scenario.operators
-        if each.role is not None
-    }
+    """Return the initial operators of a simulation by public key."""
+    return _operators(scenario, SimulatedKeys.of(scenario))
 
 
 def trust_of(scenario: Scenario) -> Trust | None:
-    """Return the public keys that all robots trust; None without the section `security`."""
-    if scenario.security is None:
-        return None
-    swarm = swarm_of(scenario)
-    roster = tuple(Identity(key) for key in key_ring(swarm, roster_names(scenario)))
-    return Trust(
-        swarm=swarm,
-        seal=scenario.security.seal,
-        roster=roster,
-        people=tuple(founders(scenario).items()),
-        freshness=freshness_of(scenario),
-        devices=tuple((name, Identity(simulated_key(swarm, "device", name).public)) for name in devices_of(scenario)),
-        fleet=Identity(simulated_key(swarm, "fleet", FLEET).public),
-    )
+    """Return the public keys that all simulated robots trust; None without the section `security`."""
+    return trust_from(scenario, SimulatedKeys.of(scenario))
 
 
 def simulated_notice(scenario: Scenario, notice: Word | Addition) -> bytes:
@@ -123,7 +186,7 @@ def freshness_of(scenario: Scenario) -> Freshness:
 
 def simulated_secrets(trust: Trust, name: str, epoch: int, shelf: MarkShelf) -> Secrets:
     """Return a simulated robot's private state. `shelf` stores its replay marks across crashes."""
-    return Secrets(simulated_key(trust.swarm, "robot", name), epoch, shelf, group_secret(trust.swarm))
+    return secrets_from(SimulatedKeys(trust.swarm, trust.seal), name, epoch, shelf)
 
 
 def proof_of(scenario: Scenario, name: str) -> Callable[[bytes], bytes] | None:

@@ -9,11 +9,10 @@ from typing import Any
 from msgspec import structs
 
 from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 from swarm_consensus.ground_station.fleet.world_text import extended, with_robot
 from swarm_consensus.ground_station.fleet.writing import Made, write_fleet
-from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 from swarm_consensus.network.key_files import PUBLIC
-from swarm_consensus.robot.identity import Sealing
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.fleet import deployment_warnings

@@ -9,10 +9,10 @@ from pathlib import Path
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.additions import load_additions
-from swarm_consensus.ground_station.fleet.writing import dispatcher_of, operators_of
 from swarm_consensus.ground_station.fleet.modules import copy_problems, own_modules, read_manifest
 from swarm_consensus.ground_station.fleet.record import DISPATCH, GROUND, KEYS, WORLD, read_record, version_of
 from swarm_consensus.ground_station.fleet.starter import robot_of
+from swarm_consensus.ground_station.fleet.writing import dispatcher_of, operators_of
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import EPOCH, PRIVATE, PUBLIC
 from swarm_consensus.network.keys import KeyFault, PublicKey

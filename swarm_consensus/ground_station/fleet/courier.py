@@ -8,8 +8,7 @@ from pathlib import Path
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.additions import additions_of, load_additions
 from swarm_consensus.ground_station.fleet.changes import open_fleet
-from swarm_consensus.ground_station.fleet.record import seal_of
-from swarm_consensus.ground_station.fleet.record import GROUND, KEYS
+from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, seal_of
 from swarm_consensus.network import key_files
 from swarm_consensus.network.kinds import SEALED
 from swarm_consensus.robot.admission.notices import (

@@ -3,67 +3,45 @@
 from __future__ import annotations
 
 import os
-import re
-import stat
-import sys
-from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import numpy as np
-import yaml
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.ground_station.fleet.additions import added_names, additions_of
+from swarm_consensus.ground_station.fleet.administrator import text_with_administrator
 from swarm_consensus.ground_station.fleet.modules import (
-    OwnModules,
     own_modules,
     read_files,
-    read_manifest,
-    remove_outdated,
 )
 from swarm_consensus.ground_station.fleet.record import (
     GROUND,
     KEYS,
-    RECORD,
     VERSION,
     WORLD,
     Record,
-    Version,
-    encoded,
     read_record,
-    write_record,
 )
-from swarm_consensus.ground_station.fleet.starter import GATEWAY, Starting, files, gateway_script, is_unicast, startings
-from swarm_consensus.network import key_files
-from swarm_consensus.network.key_files import ADDED, PRIVATE, PUBLIC
-from swarm_consensus.robot.admission.notices import FLEET, pack_notice
+from swarm_consensus.ground_station.fleet.starter import Starting, is_unicast
+from swarm_consensus.ground_station.fleet.world_text import extended, with_robot
+from swarm_consensus.ground_station.fleet.writing import Made, dispatcher_of, write_fleet
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.emulation import emulation_warnings
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
-from swarm_consensus.scenario.checks.sortie import takeoff_warnings
 from swarm_consensus.scenario.fingerprint import takes_updates
-from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, folder_of, folder_version, load
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
-from swarm_consensus.scenario.reading.loading import dump, examine, parse
+from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.migration import DERIVED_SINCE, is_migrated
 from swarm_consensus.scenario.reading.stored import Purpose, purpose_of
-from swarm_consensus.scenario.roster import computer_names, robot_names, roster_names
-from swarm_consensus.scenario.syntax.text import read, write
-from swarm_consensus.systems.operators.public import ACTIONS, ROLES, includes
+from swarm_consensus.scenario.roster import computer_names, robot_names
+from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import MANIFEST, look_in
-from swarm_consensus.utilities.whole_file import write_durably
 from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
-
-from swarm_consensus.ground_station.fleet.administrator import text_with_administrator
-from swarm_consensus.ground_station.fleet.world_text import extended, with_robot
-from swarm_consensus.ground_station.fleet.writing import Made, dispatcher_of, write_fleet
 
 __all__ = ["GROUND", "KEYS", "WORLD", "make"]
 _NO_DISPATCHER = (
@@ -84,7 +62,8 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     """Create a folder for each robot of a world, for each device that answers robots, and for the ground station.
 
     Existing folders are updated, and existing keys are kept. Added robots stay in the fleet, and retired robots stay
-    retired. A world without operators gets an administrator. The folders get copies of the world's own modules from the working directory and the world file's folder.
+    retired. A world without operators gets an administrator. The folders get copies of the world's own modules from
+    the working directory and the world file's folder.
 
     Parameters
     ----------
@@ -200,5 +179,3 @@ def _writable(out: Path) -> None:
     if foreign:
         raise InputError([f"--out {out}: contains {foreign[0]}, which is not part of a fleet; use another folder"])
     out.mkdir(mode=0o700, parents=True, exist_ok=True)
-
-

@@ -75,11 +75,16 @@ def read_record(fleet: Path) -> Record | None:
         raise _damaged(path, error) from None
 
 
-def _launch_arguments(world: Path) -> tuple[str, ...] | None:
-    """Return the launch arguments of the fleet whose ground station's folder holds `world`; None if there is none."""
+def starting_of(world: Path) -> Starting | None:
+    """Return the start settings of the fleet whose ground station's folder holds `world`; None if there is none."""
     folder = world.resolve().parent
     record = read_record(folder.parent) if folder.name == GROUND else None
-    return None if record is None else record.starting.arguments
+    return None if record is None else record.starting
+
+
+def _launch_arguments(world: Path) -> tuple[str, ...] | None:
+    starting = starting_of(world)
+    return None if starting is None else starting.arguments
 
 
 def on_board_argument(world: Path) -> str | None:

@@ -52,7 +52,9 @@ def fleet_settings(fleet: Path, given: GivenSettings) -> FleetSettings:
         "Removed": [each for each in before if each not in after],
         "Added": [each for each in after if each not in before],
     }
-    return FleetSettings(new.starting, new.seed, tuple(f"{why}: {' '.join(each)}" for why, each in parts.items() if each))
+    return FleetSettings(
+        new.starting, new.seed, tuple(f"{why}: {' '.join(each)}" for why, each in parts.items() if each)
+    )
 
 
 def _changed(settings: FleetSettings, given: GivenSettings) -> FleetSettings:

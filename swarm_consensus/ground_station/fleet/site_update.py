@@ -12,11 +12,11 @@ from msgspec import structs
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.client.questions import Steps
 from swarm_consensus.ground_station.client.swarm_client import SwarmClient
-from swarm_consensus.ground_station.fleet.changes import read_fleet
 from swarm_consensus.ground_station.fleet.administrator import with_administrator
-from swarm_consensus.ground_station.fleet.writing import write_fleet
+from swarm_consensus.ground_station.fleet.changes import read_fleet
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, seal_of
 from swarm_consensus.ground_station.fleet.site_difference import consequences, differences
+from swarm_consensus.ground_station.fleet.writing import write_fleet
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.admission.notices import FLEET

@@ -2,65 +2,19 @@
 
 from __future__ import annotations
 
-import os
 import re
-import stat
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
-from pathlib import Path
 from typing import Any
 
-import numpy as np
 import yaml
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.ground_station.fleet.additions import added_names, additions_of
-from swarm_consensus.ground_station.fleet.modules import (
-    OwnModules,
-    own_modules,
-    read_files,
-    read_manifest,
-    remove_outdated,
-)
-from swarm_consensus.ground_station.fleet.record import (
-    GROUND,
-    KEYS,
-    RECORD,
-    VERSION,
-    WORLD,
-    Record,
-    Version,
-    encoded,
-    read_record,
-    write_record,
-)
-from swarm_consensus.ground_station.fleet.starter import GATEWAY, Starting, files, gateway_script, is_unicast, startings
-from swarm_consensus.network import key_files
-from swarm_consensus.network.key_files import ADDED, PRIVATE, PUBLIC
-from swarm_consensus.robot.admission.notices import FLEET, pack_notice
-from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.emulation import emulation_warnings
-from swarm_consensus.scenario.checks.fleet import deployment_warnings
-from swarm_consensus.scenario.checks.sortie import takeoff_warnings
-from swarm_consensus.scenario.fingerprint import takes_updates
-from swarm_consensus.scenario.identities import devices_of, swarm_of
-from swarm_consensus.scenario.limits import read_text
-from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.find import find_world, folder_of, folder_version, load
-from swarm_consensus.scenario.reading.inclusion import with_floor_plan
-from swarm_consensus.scenario.reading.loading import dump, examine, parse
-from swarm_consensus.scenario.reading.migration import DERIVED_SINCE, is_migrated
+from swarm_consensus.scenario.reading.loading import examine, parse
 from swarm_consensus.scenario.reading.stored import Purpose
-from swarm_consensus.scenario.roster import computer_names, robot_names, roster_names
 from swarm_consensus.scenario.syntax.text import read, write
-from swarm_consensus.systems.operators.public import ACTIONS, ROLES, includes
-from swarm_consensus.utilities.plugins import MANIFEST, look_in
-from swarm_consensus.utilities.whole_file import write_durably
-from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
-
 
 _LINE = re.compile(r" \(line \d+\)$")
 
@@ -145,5 +99,3 @@ def _last(node: Any) -> Any:
     if not node.value:
         return node
     return node.value[-1][1] if isinstance(node, yaml.MappingNode) else node.value[-1]
-
-

@@ -26,6 +26,7 @@ class LocalRecord(msgspec.Struct, omit_defaults=True):
 
     halted_at: int | None = None  # tick
     armed: bool | None = None  # True: an `arm` has come since power-on; False: a local `disarm` is in force
+    disarmed_at: int | None = None  # tick of a power-on without permission to move, or of a later local `disarm`
     descent: Descent = Descent.NONE
     flown: bool = False  # the take-off that ``armed: true`` allows has happened
     pad: tuple[float, float, float] | None = None  # m, the body's centre at the take-off; None on the ground
@@ -50,10 +51,11 @@ class LocalOrders:
         self._disk = disk
         stored = self._load()
         rejoins = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
-        stops = LocalRecord(stored.halted_at, False if stored.armed is False else None, landed_at=stored.landed_at)
+        stops = LocalRecord(stored.halted_at, landed_at=stored.landed_at)
+        if stored.armed is False:
+            stops.armed = False
         self._record = stored if rejoins else stops
         self._starts_armed = config.armed
-        self._disarmed_at: int | None = None  # tick of the start, or of a later local `disarm`
         if self._record != stored:
             self._save()
         armed = self._record.armed
@@ -89,7 +91,7 @@ class LocalOrders:
         active_orders, record = self._active_orders, self._record
         if order in ("arm", "disarm"):
             record.armed, active_orders.arming_at = order == "arm", tick
-            self._disarmed_at = tick
+            record.disarmed_at = tick
             active_orders.disarmed = None if record.armed else _DISARMED
             if record.armed:
                 record.descent = active_orders.descent = Descent.NONE
@@ -112,12 +114,15 @@ class LocalOrders:
         Operators' orders outlast a power cycle, so call this after they were copied into the active orders.
         """
         active_orders, record = self._active_orders, self._record
-        if self._disarmed_at is None or self._disarmed_at > tick:  # the clock may have been set back
-            self._disarmed_at = tick
-        if active_orders.disarmed is not None or (self._starts_armed and record.armed is not False):
+        if self._starts_armed and record.armed is not False:
+            return
+        if record.disarmed_at is None or record.disarmed_at > tick:  # the clock may have been set back
+            record.disarmed_at = tick
+            self._save()
+        if active_orders.disarmed is not None:
             return
         given = active_orders.arming_at
-        if given is not None and not record.armed and given >= self._disarmed_at:
+        if given is not None and not record.armed and given >= record.disarmed_at:
             record.armed = True
             self._save()
         if given is None or not record.armed:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
@@ -23,16 +23,16 @@ from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, roo
 from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, read_link
 from swarm_consensus.network.seal import WEAKNESS
-from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.identity import Person, Secrets, Trust
+from swarm_consensus.robot.identity import Sealing, Secrets, Trust
 from swarm_consensus.robot.sortie.local_orders import may_rejoin
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.assumed_brakes import on_hardware
 from swarm_consensus.scenario.checks.emulation import emulated_radio
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
+from swarm_consensus.scenario.identities import open_secrets, secrets_from, trust_from
+from swarm_consensus.scenario.key_sources import FolderKeys, default_seal
 from swarm_consensus.scenario.placement import place, placed_roster
 from swarm_consensus.scenario.reading.find import folder_version, load
 from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
@@ -92,7 +92,10 @@ PARAMETERS = {
     "battery_full": (float, "The field percentage of a full battery, 1.0 or 100.0; 0.0: detected"),
     "rejoin": (bool, "Whether this is a restart during a mission, so that links are not derived from start positions"),
     "storage": (str, "Folder of the persistent state and the replicated log; default: facts beside the world file"),
-    "seal": (str, "Frame authentication: identity, group, none, or simulated (with keys that are not secret)"),
+    "seal": (
+        str,
+        "identity, group, none, or simulated (keys that are not secret); default: group if the world says so",
+    ),
     "keys": (str, "Key folder; default: $SWARM_KEYS, or ~/.swarm/keys"),
     "mtu": (int, "MTU of the network that carries frames, bytes"),
     "swarm": (str, "Swarm name for signatures and for the group key; default: the world's name"),
@@ -126,7 +129,7 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
     stamped = given.get("stamped", True if pace == "lockstep" else None)
     if pace == "lockstep" and not stamped:
         raise SwarmError("parameter stamped is false, must be true in lockstep: the stamp identifies the tick")
-    sealing = given.get("seal", "identity")
+    sealing = given.get("seal") or default_seal(Path(given["scenario"]))
     if sealing not in get_args(Seal):
         known = ", ".join(get_args(Seal))
         raise SwarmError(f"parameter seal is '{sealing}', must be one of {known}{nearest(sealing, get_args(Seal))}")
@@ -260,11 +263,15 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
             f"parameter scan_frames is '{params.scan_frames}', must name at most {count}: one frame for each scanner"
             f" that {params.scenario} gives the vehicle of {params.robot}"
         )
-    trust, secrets = _trusted(params, scenario, names, config.trust, folder)
-    if trust is not None and params.seal != "simulated":
-        config = replace(config, additions=load_additions(_key_folder(params), scenario, trust))
-    config = replace(config, trust=trust, room=room_in(params.mtu))
+    if params.seal == "simulated":
+        secrets = None if config.trust is None else open_secrets(folder, params.robot, config.trust)
+    else:
+        trust, secrets = _trusted(params, scenario)
+        additions = config.additions if trust is None else load_additions(_key_folder(params), scenario, trust)
+        config = replace(config, trust=trust, additions=additions)
+    config = replace(config, room=room_in(params.mtu))
     if params.is_real:
+        config = replace(config, armed=scenario.armed is True)  # only a simulation starts without being told to
         config = on_hardware(config, scenario, robots, folder_version(params.scenario))
     storage = None
     if config.founders is not None:
@@ -304,40 +311,24 @@ def _key_folder(params: RobotParameters) -> Path:
     return key_files.folder(None if params.keys is None else str(params.keys))
 
 
-def _trusted(
-    params: RobotParameters, scenario: Scenario, names: Sequence[str], simulated: Trust | None, folder: Path
-) -> tuple[Trust | None, Secrets | None]:
-    """Return the robot's trust settings and secrets, read from key files unless authentication is simulated.
-
-    Raises `SwarmError` if a key is missing or its file is invalid.
-    """
-    if params.seal == "simulated":
-        return simulated, None if simulated is None else open_secrets(folder, params.robot, simulated)
-    if params.seal == "none" and simulated is None:
-        return None, None
-    where, swarm = _key_folder(params), params.swarm or scenario.name
+def _trusted(params: RobotParameters, scenario: Scenario) -> tuple[Trust | None, Secrets | None]:
+    """Return a real robot's trust settings and secrets. Raises `SwarmError` if a key is missing or invalid."""
+    where = _key_folder(params)
+    keys = FolderKeys(where, (params.swarm or scenario.name).encode(), cast("Sealing", params.seal))
     try:
-        key = key_files.private_key(where, params.robot)
-        ring = tuple(key_files.identity(where, name) for name in names)
-        people = tuple(
-            (known.key.raw, Person(each.name, each.role, known.expires, 0))
-            for each in scenario.operators
-            if each.role is not None
-            for known in (key_files.identity(where, each.name),)
-        )
-        answering = devices_of(scenario) if params.seal != "none" else []
-        devices = tuple((name, key_files.identity(where, name)) for name in answering)
-        has_fleet = scenario.control.starts == "anywhere" and (where / (FLEET + key_files.PUBLIC)).exists()
-        fleet = key_files.identity(where, FLEET) if has_fleet else None
-        group = key_files.group_secret(where, swarm) if params.seal == "group" else b""
+        if params.seal != "none" or scenario.security is not None:
+            keys.private_key(params.robot)  # a robot without any keys is told of its own
+        trust = trust_from(scenario, keys)
+        if trust is None:
+            return None, None
+        epoch = key_files.next_epoch(where, params.robot, int(time.time()))
         marks = key_files.MarkFile(where / (params.robot + key_files.MARKS))
-        secrets = Secrets(key, key_files.next_epoch(where, params.robot, int(time.time())), marks, group)
+        return trust, secrets_from(keys, params.robot, epoch, marks)
     except KeyFault as fault:
         why = "Authentication needs keys; seal:=none disables it, and any sender is then trusted"
         if params.seal == "none":
             why = "The world file has a security section, so orders and votes are signed regardless of seal"
         raise SwarmError(f"{fault}. {why}") from fault
-    return Trust(swarm.encode(), params.seal, ring, people, freshness_of(scenario), devices, fleet), secrets
 
 
 Orders = RobotParameters  # its name in version 0.1

@@ -80,11 +80,8 @@ from swarm_consensus.systems.operators.roles import (
     concerns,
     ruling_of,
 )
-<<<<<<< ours
 from swarm_consensus.systems.operators.stops import DESCENTS, copy_stops
-=======
 from swarm_consensus.systems.operators.world_objections import WorldObjections
->>>>>>> theirs
 
 COMMANDS = "commands"  # name of the state machine
 OBEYED = "obeyed"  # file of the orders that a robot resumes after a restart

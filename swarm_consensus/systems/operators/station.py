@@ -199,7 +199,9 @@ def desk(
     """
     scenario = scenario_file if isinstance(scenario_file, Scenario) else load(scenario_file)
     if not scenario.operators:
-        repair = "use the world.yaml of the ground station's folder, after 'swarm fleet make' has added an administrator"
+        repair = (
+            "use the world.yaml of the ground station's folder, after 'swarm fleet make' has added an administrator"
+        )
         raise InputError([f"nobody can give orders in '{scenario.name}': it has no section operators; {repair}"])
     robots = place(scenario, np.random.default_rng(0))
     config = agent_configs(scenario, robots, equipped=False)[-1]  # knows all
