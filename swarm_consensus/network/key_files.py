@@ -43,8 +43,8 @@ def new_key(folder: Path, name: str, expires: int = 0) -> PublicKey:
     """Create `name.key` (0600), `name.pub` and `name.epoch` for a robot or an operator.
 
     The folder is created (0700) if necessary. Others reject the key from the Unix time `expires` on; 0 means never.
-    The public key is written last, and a private key without one is kept, so a repetition completes an interrupted call.
-    Raises `KeyFault` if a public key of this name exists.
+    The public key is written last, and a private key without one is kept, so a repetition completes an interrupted
+    call. Raises `KeyFault` if a public key of this name exists.
     """
     _checked(name)
     _make(folder)

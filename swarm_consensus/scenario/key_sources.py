@@ -42,7 +42,7 @@ class FolderKeys:
 
 
 def hardware_seal(scenario: Scenario, version: int | None) -> Sealing:
-    """Return the default authentication of real robots, whose world is in a fleet folder of this version, or in none."""
+    """Return the default authentication of real robots. `version` is that of their fleet folder, if any."""
     return _seal(scenario.security is not None and scenario.security.seal == "group", version)
 
 

@@ -88,7 +88,6 @@ PARAMETERS = {
     "cmd_vel_frame": (str, "frame_id of cmd_vel; with map, velocities are east, north, up; default: ROBOT/base_link"),
     "world_frame": (str, "The frame of the world file's coordinates; default: map or world"),
     "body_frame": (str, "The frame at the robot's centre; default: base_link, base_footprint, or odom's child frame"),
-    "use_covariance": (bool, "Whether the position error in the covariance of odom or amcl_pose widens the margins"),
     "battery_full": (float, "The field percentage of a full battery, 1.0 or 100.0; 0.0: detected"),
     "rejoin": (bool, "Whether this is a restart during a mission, so that links are not derived from start positions"),
     "storage": (str, "Folder of the persistent state and the replicated log; default: facts beside the world file"),
@@ -106,6 +105,7 @@ PARAMETERS = {
     "record_mb": (int, "Size limit of the robot's flight records, MB"),
     "navigation": (str, "Who follows the robot's paths and docks it: own (this node), or nav2"),
     "nav2_namespace": (str, "Namespace of Nav2's servers, such as /; default: the robot's"),
+    "use_covariance": (bool, "Whether the position error in the covariance of odom or amcl_pose widens the margins"),
     **{name: (str, text) for name, text in DESCRIPTIONS.items()},
     "on_board": (bool, "Whether only frames leave this computer, and no ROS topic or service; default: true with udp"),
 }

@@ -12,12 +12,13 @@ import pytest
 
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError, SwarmError
-from swarm_consensus.ground_station.fleet import folders
+from swarm_consensus.ground_station.fleet import writing
 from swarm_consensus.ground_station.fleet.changes import add, note_retired
 from swarm_consensus.ground_station.fleet.check import check
 from swarm_consensus.ground_station.fleet.courier import Courier
-from swarm_consensus.ground_station.fleet.folders import GROUND, make, with_robot
+from swarm_consensus.ground_station.fleet.folders import GROUND, make
 from swarm_consensus.ground_station.fleet.starter import Starting
+from swarm_consensus.ground_station.fleet.world_text import with_robot
 from swarm_consensus.network import key_files
 from swarm_consensus.robot.admission.notices import WordKind
 from swarm_consensus.robot.agent import Agent
@@ -27,6 +28,7 @@ from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.syntax.text import read
+from swarm_consensus.utilities.whole_file import write_together
 
 WORLD = """\
 file_version: 1
@@ -171,7 +173,7 @@ def test_bad_input_changes_nothing(fleet: Path, command: str, words: str, capsys
     ("file", "text", "words"),
     [
         ("world.yaml", WORLD + "# edited\n", "differs from what 'swarm fleet' last wrote"),
-        ("fleet.json", '{"version": 4}', "version is 4, this program reads up to 3"),
+        ("fleet.json", '{"version": 5}', "version is 5, this program reads up to 4"),
         ("fleet.json", '{"version": 2', "is damaged"),
         ("keys/fleet.key", None, "fleet.key is missing"),
     ],
@@ -212,9 +214,14 @@ def test_make_keeps_added_robots_and_does_not_bring_retired_ones_back(fleet: Pat
         add(fleet, "d", "rover")
 
 
+def write_the_record_only(files: dict) -> None:
+    write_together(dict(list(files.items())[:1]))
+    raise ZeroDivisionError
+
+
 def test_make_completes_an_interrupted_addition(fleet: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(folders, "write_file", lambda *_: 1 / 0)
+        patch.setattr(writing, "write_together", write_the_record_only)
         with pytest.raises(ZeroDivisionError):
             add(fleet, "d", "rover")
     make("site.yaml", fleet, Starting())

@@ -99,8 +99,8 @@ def test_a_robot_that_was_never_armed_stands(
     from swarm_consensus.systems.shared_log.log_node import LogConfig
 
     trust = Trust(SWARM, "none", (Identity(ROBOT.public),), PEOPLE)
-    systems = (Equipment(LogComponent, LogConfig((0,))), Equipment(OperatorsComponent, OperatorConfig(armed=False)))
-    config = orders(count=1, kind=kind, trust=trust, systems=systems)
+    systems = (Equipment(LogComponent, LogConfig((0,))), Equipment(OperatorsComponent, OperatorConfig()))
+    config = orders(count=1, kind=kind, trust=trust, systems=systems, armed=False)
     agent = Agent(config, secrets=Secrets(ROBOT, 1, MemoryMarks()))
     place, lowest = np.array([0.0, 0.0, 1.0 if kind == "multirotor" else 0.06]), 0.3 + 0.2
     for tick in range(200):

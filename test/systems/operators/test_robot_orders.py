@@ -14,6 +14,7 @@ from swarm_consensus.motion.behaviour import Shape, Task
 from swarm_consensus.network.frame import Note
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.seal import Identity
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.identity import Freshness, Person, Trust
 from swarm_consensus.robot.messages import Obeyed
@@ -94,6 +95,13 @@ def said(body: Body, key: PrivateKey = BOB, number: int = 1, swarm: bytes = SWAR
 
 def refused(robot: Robot) -> dict[str, int]:
     return dict(robot.desk.refused)
+
+
+def disarmed(desk: OrderDesk) -> str:
+    """Return why the orders disarm a robot, or ''."""
+    orders = ActiveOrders(CONFIG.task)
+    desk.restrain(orders)
+    return "" if orders.disarmed is None else orders.disarmed.text
 
 
 def test_an_order_is_obeyed_once_however_often_it_is_heard() -> None:
@@ -433,16 +441,16 @@ def test_arm_disarm_and_fence_take_a_commander_and_the_newest_counts() -> None:
     for number, each in enumerate((order("disarm"), order("fence", square)), 1):
         robot.settle(each, BOB, number)
     robot.run(said(order("disarm"), BOB, 3), ticks=10)
-    assert (robot.desk.disarmed, robot.desk.fence) == ("", None)
+    assert (disarmed(robot.desk), robot.desk.fence) == ("", None)
     assert robot.desk.status("armed", "").denied == "bob: disarm: bob is operator, 'disarm' takes commander"
     robot.settle(order("disarm"), ALICE, 1)
     robot.settle(order("fence", square), ALICE, 2)
     robot.run(ticks=10)
-    assert robot.desk.disarmed == "disarmed by alice"
+    assert disarmed(robot.desk) == "disarmed by alice"
     assert robot.desk.fence == (5, square)
     assert len(robot.obeyed) == 1  # a fence changes what a robot is to do, to be disarmed does not
     robot.settle(order("arm"), ALICE, 3)
-    assert robot.run(ticks=10).desk.disarmed == ""
+    assert disarmed(robot.run(ticks=10).desk) == ""
 
 
 def test_fence_and_disarm_need_fresh_roles() -> None:
@@ -450,7 +458,7 @@ def test_fence_and_disarm_need_fresh_roles() -> None:
     robot.settle(order("disarm"), ALICE, 1)
     robot.settle(order("fence", Fence([(-3.0, -3.0), (3.0, -3.0), (3.0, 3.0)])), ALICE, 2)
     robot.run(ticks=50)
-    assert (robot.desk.disarmed, robot.desk.fence) == ("", None)
+    assert (disarmed(robot.desk), robot.desk.fence) == ("", None)
     assert "roles are not known to be fresh" in robot.desk.status("armed", "").denied
 
 
@@ -460,7 +468,7 @@ def test_a_robot_that_starts_again_holds_until_the_log_has_told_it_what_was_orde
     robot.settle(order("disarm"), ALICE, 1)
     robot.answers = True
     robot.run(ticks=8)
-    assert (robot.desk.halted, robot.desk.disarmed) == ("", "disarmed by alice")
+    assert (robot.desk.halted, disarmed(robot.desk)) == ("", "disarmed by alice")
     assert Robot().desk.halted == ""  # at the first start there is nothing to be told
 
 
@@ -477,7 +485,7 @@ def test_restraining_orders_outlast_their_authors_revocation() -> None:
         again.desk.machine.restore(robot.desk.machine.snapshot())
         again.run(ticks=20)
         assert again.desk.halted.startswith("halted by")
-        assert again.desk.disarmed.startswith("disarmed by")
+        assert disarmed(again.desk).startswith("disarmed by")
         assert again.desk.fence == robot.desk.fence is not None
 
 
@@ -510,7 +518,7 @@ def test_robots_that_look_at_any_time_end_up_with_the_same_orders(seed: int) -> 
         orders = sorted((each.index, each.action) for each in robot.desk.status("", "").obeyed)
         goal = robot.desk.task(Task("rendezvous"), 1.5).goal
         ends.append(
-            (orders, None if goal is None else goal.tolist(), bool(robot.desk.halted), bool(robot.desk.disarmed))
+            (orders, None if goal is None else goal.tolist(), bool(robot.desk.halted), bool(disarmed(robot.desk)))
         )
     assert ends == [ends[0]] * len(ends)
 
@@ -546,7 +554,7 @@ def test_a_restart_does_not_lift_what_a_denied_order_did_not() -> None:
     again.desk.machine.restore(robot.desk.machine.snapshot())
     again.run(ticks=20)
     for desk in (robot.desk, again.desk):
-        assert (desk.halted, desk.disarmed) == ("halted by alice", "disarmed by alice")
+        assert (desk.halted, disarmed(desk)) == ("halted by alice", "disarmed by alice")
 
 
 EXPIRING = (PEOPLE[0], (BOB.public.raw, Person("bob", "operator", 100, 0)))  # at second 100

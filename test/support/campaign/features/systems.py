@@ -69,10 +69,16 @@ def search(draft, rng):
 
 @feature(lambda case: case.scenario.security)
 def authentication(draft, rng):
+    """A deployed fleet without a log has an administrator too, who halts and resumes it by direct orders."""
     draft.set("security", seal=rng.choice(["group", "group", "identity"]))
+    if "log" not in draft.features:
+        draft.append("operators", name="ada", role="administrator")
+        draft.set("expect", orders_agree=True)
+        give_order(draft, CALM_S - 6, "halt")
+        give_order(draft, CALM_S - 3, "resume")
 
 
-@feature(lambda case: case.scenario.operators, needs="log authentication")
+@feature(lambda case: case.scenario.operators and case.scenario.agreement, needs="log authentication")
 def operators(draft, rng):
     """Tasks must get done whatever was ordered, so the operator sends all robots back to work after the faults."""
     draft.append("operators", name="ada", role="administrator")
@@ -106,7 +112,7 @@ def orders(draft, rng):
         give_order(draft, between(rng, 4, 13), order, **choices[order])
 
 
-@feature(_has_order("halt"), needs="operators")
+@feature(lambda case: case.scenario.agreement and _has_order("halt")(case), needs="operators")
 def halt(draft, rng):
     give_order(draft, between(rng, 13.5 if "orders" in draft.features else 4, CALM_S - 4), "halt")
     give_order(draft, CALM_S, "resume")
