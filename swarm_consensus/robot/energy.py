@@ -10,6 +10,8 @@ class EnergyState:
 
     Attributes
     ----------
+    charge
+        The last reported state of charge, 0 to 1. A battery may report only every few seconds.
     spare
         The energy above the reserve at which the robot must go to a dock, J; infinite while it is unknown.
     must_charge
@@ -19,6 +21,7 @@ class EnergyState:
     """
 
     def __init__(self) -> None:
+        self.charge = 1.0
         self.spare = math.inf
         self.must_charge = False
         self.is_idle = False

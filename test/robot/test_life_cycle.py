@@ -278,3 +278,18 @@ def test_a_draining_battery_brings_the_drone_home_with_its_reserve():
         drone.run(1.0)
     assert drone.position == pytest.approx([0.0, 0.0, GROUND], abs=0.1)
     assert 0.2 <= drone.charge <= 0.3  # the reserve, and no more than 25 s of flight above it
+
+
+@pytest.mark.slow
+def test_a_drone_whose_battery_stops_reporting_returns_and_stays_down():
+    drone = flying()
+    drone.charge = 0.9
+    drone.run(1.0)
+    drone.charge = None
+    assert drone.run(9.0).state is LifeState.IN_SWARM
+    assert drone.run(2.0).errand == "returning home: its charge is unknown"
+    drone.run(25.0)
+    assert drone.position == pytest.approx([0.0, 0.0, GROUND], abs=0.1)
+    drone.agent.order("arm")
+    assert "its charge is unknown" in drone.run(2.0).text
+    assert not drone.running

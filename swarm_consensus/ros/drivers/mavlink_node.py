@@ -194,6 +194,7 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
         area=area.buffer(-own.model.radius),
         restore=read_backup(_backup(given, own.name)) if restores else None,
         needs_camera=given.get("camera", True) and needs_camera(scenario, own.name),
+        needs_charge=bool(scenario.control.battery_reserve or scenario.docks),
     )
     return own.name, task
 

@@ -36,6 +36,8 @@ from swarm_consensus.systems.charging.status import Docked, lease_reports
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.utilities.arrays import Array
 
+SILENT_BATTERY_S = 30.0  # for which the last reading counts; a TurtleBot 4 reports every 10 s
+
 
 def _outline(config: DockConfig) -> list[object]:
     return [(dock.name, dock.place, dock.reach, dock.power, dock.spots.tolist()) for dock in config.docks]
@@ -55,6 +57,7 @@ class ChargingComponent(SystemComponent, SiteFollower):
         self.errand = ChargingTask()
         self._trip: Trip | None = None  # to a dock at a named place, while the robot may enter it
         self._tick = 0
+        self._charge_valid_until = 0  # tick
         self._is_unheard = False  # it drives on out of radio contact
         self._place: Array = np.zeros(2)  # m, where the robot is
 
@@ -128,6 +131,9 @@ class ChargingComponent(SystemComponent, SiteFollower):
     def observe(self, context: TickContext) -> None:
         fence, stays = self._robot.geofence.corners, self._robot.active_orders.task.base == self._robot.config.index
         charge = 1.0 if stays else context.charge  # the base has its own power supply
+        if charge is not None:
+            self._robot.energy.charge = charge
+            self._charge_valid_until = context.tick + round(SILENT_BATTERY_S * self._robot.config.rate)
         if fence is not self._fence:
             self._fence = fence
             self.charging.keep_to(fence)
@@ -160,8 +166,10 @@ class ChargingComponent(SystemComponent, SiteFollower):
             self.errand = dataclasses.replace(self.errand, what=what, target=self._trip.target[:2], token=None)
 
     def reason_to_hold(self) -> str | None:
-        """Wait for the first battery reading: the robot would otherwise assume a full battery and run it flat."""
-        return None if self.charging.knows else "waiting for the battery state"
+        """Wait for a recent battery reading: the robot would otherwise run its battery flat."""
+        return (
+            None if self.charging.knows and self._tick <= self._charge_valid_until else "waiting for the battery state"
+        )
 
     def intent(self) -> Intent | None:
         if not self.errand.what:

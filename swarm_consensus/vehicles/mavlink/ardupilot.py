@@ -57,6 +57,14 @@ RULES = (
     Rule({"BATT_MONITOR": 1.0}, "set up a battery monitor", least=lambda *_: 1.0, optional=True, manual=True),
     Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
     Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
+    Rule(
+        {"BATT_LOW_VOLT": 1.0},
+        "the battery failsafe has no threshold; set this one or BATT_LOW_MAH for your battery",
+        least=lambda *_: 1.0,
+        optional=True,
+        unless=("BATT_LOW_MAH", "BATT_CRT_VOLT", "BATT_CRT_MAH"),
+        manual=True,
+    ),
     Rule({"EK3_SRC1_POSZ": 1.0}, WANDERS, among=(1, 4, 6), optional=True, altitudes=PAD),  # or beacons, or vision
     Rule({"EK3_OGN_HGT_MASK": 1.0}, WANDERS, clear=1, optional=True, altitudes=PAD),  # GNSS corrects the barometer
     Rule({"FENCE_ACTION": 1.0}, CROSSES, among=(2, 0, 4), optional=True),

@@ -69,6 +69,7 @@ class Rule:
     instead: str = ""  # advice if no accepted value satisfies the rule
     optional: bool = False  # not every firmware has it
     when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
+    unless: tuple[str, ...] = ()  # and only if none of these is
     altitudes: tuple[str, ...] = ("", "pad", "sea")  # the values of `Stated.altitude` with which the rule applies
     manual: bool = False  # a safety setting that is the user's choice, so the driver never changes it
     also: tuple[str, ...] = ()  # read with it, and saved with it since the autopilot changes them with it
@@ -150,7 +151,7 @@ def top_speed(stated: Stated) -> float:
 
 def names_of(rules: Sequence[Rule]) -> tuple[str, ...]:
     """Return the name of every parameter that has to be read."""
-    return tuple(dict.fromkeys(name for rule in rules for name in (*rule.names, *rule.when, *rule.also)))
+    return tuple(dict.fromkeys(name for rule in rules for name in (*rule.names, *rule.when, *rule.unless, *rule.also)))
 
 
 def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[str]:
@@ -163,13 +164,16 @@ def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: St
     known = [(rule, _reported(rule, found)) for rule in rules if stated.altitude in rule.altitudes]
     faults = []
     for rule, reported in known:
-        if reported is not None and (
-            not rule.when or any(name in found and found[name].value > 0 for name in rule.when)
-        ):
+        if reported is not None and _applies(rule, found):
             name, value, unit = reported
             fault = _fault(rule, name, value, unit, stated, _other(rule, known))
             faults += [fault] if fault else []
     return faults
+
+
+def _applies(rule: Rule, found: Mapping[str, ParameterValue]) -> bool:
+    positive = {name for name in (*rule.when, *rule.unless) if name in found and found[name].value > 0}
+    return positive.isdisjoint(rule.unless) and not (rule.when and positive.isdisjoint(rule.when))
 
 
 def _reported(rule: Rule, found: Mapping[str, ParameterValue]) -> tuple[str, float, float] | None:

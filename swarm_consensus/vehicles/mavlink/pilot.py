@@ -71,6 +71,10 @@ LANDED = {1: "on the ground", 2: "in the air", 3: "takes off", 4: "lands"}
 _OF_CAMERAS = ("HEARTBEAT", "CAMERA_IMAGE_CAPTURED")
 _STILL: Vector = (0.0, 0.0, 0.0)
 RESTORED = "the saved parameters are restored: to fly, start the driver without restore:=true"
+NO_CHARGE = (
+    "the autopilot reports no state of charge: set up its battery's current sensor, capacity and cell count, or set "
+    "control.battery_reserve to 0, so that only its failsafe ends a flight"
+)
 _FIXES = {Fix.GLITCH: "GNSS glitch", Fix.LOST: "position lost"}
 
 
@@ -89,6 +93,7 @@ class FlightTask:
     restore: Mapping[str, float] | None = None  # parameters to write back, instead of flying
     needs_camera: bool = False  # the autopilot must have one
     terrain: Terrain | None = None  # None: the ground is level, at the altitude of the origin
+    needs_charge: bool = True  # the robot returns or docks by its state of charge
 
 
 @dataclass(frozen=True, slots=True)
@@ -367,6 +372,8 @@ class Pilot:
             )
         if telemetry.fails_checks or self._interlocks.bars_arming:
             yield telemetry.refusal
+        if task.needs_charge and math.isnan(telemetry.charge):
+            yield NO_CHARGE
 
     def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:
         """Return the requests to send in a state."""

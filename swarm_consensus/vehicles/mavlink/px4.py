@@ -223,6 +223,13 @@ RULES = (
     Rule({"COM_OBL_RC_ACT": 1.0}, "the vehicle would not stay where its commands stopped", among=(5, 4)),  # hold, land
     Rule({"COM_RC_OVERRIDE": 1.0}, "the pilot could not take over with the sticks", among=(3, 2)),
     Rule({"COM_LOW_BAT_ACT": 1.0}, "the vehicle must land where it is before its battery is empty", among=(2,)),
+    Rule(
+        {"BAT_CRIT_THR": 1.0},
+        "the battery failsafe needs a threshold",
+        least=lambda *_: 0.05,
+        optional=True,
+        manual=True,
+    ),
     Rule({"NAV_RCL_ACT": 1.0}, CROSSES, among=(3, 1, 0)),  # land, hold, nothing
     Rule({"NAV_DLL_ACT": 1.0}, CROSSES, among=(0, 1, 3)),
     Rule({"GF_ACTION": 1.0}, CROSSES, among=(2, 5, 1, 0)),  # hold, land, warn, nothing

@@ -301,6 +301,18 @@ def test_robot_without_a_battery_reading_stops(
     ]
 
 
+def test_robot_whose_battery_falls_silent_stops(
+    orders: Callable[..., AgentConfig], at: Callable[..., TickInput]
+) -> None:
+    agent, place = Agent(equipped(orders)), (-6.0, 0.0, 0.06)
+    agent.tick(replace(at(0, place), charge=0.5))
+    last = 30 * agent.config.rate
+    modes = [agent.tick(at(tick, place)).status.mode for tick in (last, last + 1)]
+    assert modes == ["moving", "waiting for the battery state"]
+    assert agent.parts._shared.energy.charge == 0.5  # by which it bids for tasks
+    assert agent.tick(replace(at(last + 2, place), charge=0.5)).status.mode == "moving"
+
+
 @pytest.mark.release
 def test_a_robot_that_starts_again_on_a_dock_goes_on_charging(
     orders: Callable[..., AgentConfig], at: Callable[..., object]

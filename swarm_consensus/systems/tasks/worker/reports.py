@@ -50,7 +50,7 @@ class Reporter:
         client: TaskClient,
         bidder: Bidder,
         absence: Absence,
-        spare: Callable[[TickContext], float | None],
+        spare: Callable[[], float | None],
     ) -> None:
         self._own = own
         self._robot = own.robot
@@ -197,7 +197,7 @@ class Reporter:
         return ()
 
     def _bids(self, context: TickContext, after: Execution | None = None) -> tuple[Bid, ...]:
-        spare = self._spare(context)
+        spare = self._spare()
         bids = () if spare is None else self._bidder.bids(context, spare, after)
         self._next_bid = context.tick + (round(BID_S * self._rate) if bids == () else 0)
         return bids or ()

@@ -257,9 +257,9 @@ class TaskWorker:
             books = may_book and self._booking.is_wanted(context, self.execution)
             self._reporter.report_work(context, self.execution, part, is_at_work, may_bid, books)
 
-    def _spare_energy(self, context: TickContext) -> float | None:
+    def _spare_energy(self) -> float | None:
         """Return what the robot may use for a task, J; None while it tops up its battery."""
-        charge = 1.0 if context.charge is None else context.charge
+        charge = self._robot.energy.charge
         if self._is_docking and charge < TOPPED_UP:
             return None
         return math.inf if charge >= FULL else self._robot.energy.spare
