@@ -115,6 +115,10 @@ def _report_progress(status: Status, robot: Parts) -> None:
     if robot.shield.filter.perception.has_scanners and (unseen := robot.near_zone_store.advice):
         status.reason = Reason.BLOCKED
         status.detail = unseen
+    margin = robot.tracking.body.reported.margin
+    if margin and status.reason is Reason.BLOCKED:
+        wider = f"its margins are {margin:.2f} m wider, for the error that its localiser reports"
+        status.mode = f"{status.text}: {wider}; improve the localisation, or set use_covariance: false"
     if robot.neighbours.parking_closed:
         _report_closed_goal(status, robot)
 

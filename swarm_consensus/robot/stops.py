@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from swarm_consensus.robot.messages import Descent
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tracking.tracking import STALLED
 from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
@@ -51,6 +52,14 @@ def _failed_check(robot: Parts) -> Hold | None:
 def _unpowered(robot: Parts) -> Hold | None:
     idle = robot.sortie.idle
     return None if idle is None else _internal_error(robot) or _ordered(robot) or idle
+
+
+def _position_in_doubt(robot: Parts) -> Hold | None:
+    """A drone still descends where it is."""
+    hold, sortie = robot.tracking.body.reported.hold, robot.sortie
+    if hold is None or robot.config.vehicle.dims == 2:
+        return hold
+    return None if sortie.sinks or (sortie.has_goal and sortie.life.descent is Descent.HERE) else hold
 
 
 def _internal_error(robot: Parts) -> Hold | None:
@@ -141,6 +150,7 @@ TABLE: Final[tuple[tuple[Callable[[Parts], Hold | None], bool], ...]] = (
     (_not_under_control, True),
     (_failed_check, True),
     (_unpowered, True),
+    (_position_in_doubt, True),
     (_internal_error, False),
     (_ordered, False),
     (_binding_system, False),

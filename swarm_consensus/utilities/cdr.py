@@ -27,6 +27,7 @@ class Layout:
 
 _COVARIANCE = f"{36 * 8}x"  # written as zeros, which mean unknown; skipped when reading
 ODOMETRY = Layout(2, Struct(f"=7d{_COVARIANCE}6d{_COVARIANCE}"))  # position, quaternion; twist
+PLANAR_COVARIANCE = Layout(2, Struct(f"={7 * 8}x2d{4 * 8}x2d"))  # of the pose in odometry: xx, xy, yx, yy
 TWIST = Layout(1, Struct("=6d"))  # linear, angular
 
 

@@ -19,6 +19,7 @@ from swarm_consensus.robot.tracking.following import (
     rest_point_of,
 )
 from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, carried_off, first_reference, responds_late
+from swarm_consensus.robot.tracking.reported_error import ReportedError
 from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
 from swarm_consensus.robot.tracking.scan_match import ScanMatch
 from swarm_consensus.safety.clearances import turning_clearance
@@ -179,6 +180,7 @@ class Body:
         self._jump = JumpCheck(config)
         self.recovery = JumpRecovery(config)
         self.response = ResponseMonitor(config)
+        self.reported = ReportedError(config, shield)
         self._rate: int = config.rate
         self._period: float = config.period
         self._obeyed = 0  # ticks for which the vehicle has been under control
@@ -229,6 +231,7 @@ class Body:
         self.response.update(None if self.away or not started else pose, resumed)
         if pose is not None:
             self.rest_point = rest_point_of(self.traits, pose)
+            self.reported.update(pose.odometry.deviation, resumed)
         if column is not None:
             self._occupy(pose, control.top, column)
         else:
@@ -239,12 +242,13 @@ class Body:
                 self._shield.reset(self._shield.setpoint, self._shield.tail, STILL)
         claim = self.recovery.claim
         margin = self._stray.extra_error  # odometry jumps do not widen the margin from walls
-        if control.horizontal or control.vertical or claim or not started or peers.margins.bounds.reports:
-            peers.report_bounds(tick + 1, control.horizontal, control.vertical, not started, claim)
+        horizontal = max(control.horizontal, self.reported.margin)
+        if horizontal or control.vertical or claim or not started or peers.margins.bounds.reports:
+            peers.report_bounds(tick + 1, horizontal, control.vertical, not started, claim)
         if self.adrift != adrift:
             peers.links.suspend(self.adrift)
         peers.widen(margin if self.recovery.active else self.extra_error)  # the setpoint may enter a jump's margin
-        self._shield.filter.widen(margin, control.horizontal, control.vertical)
+        self._shield.filter.widen(margin, horizontal, control.vertical)
 
     def _occupy(self, pose: VehiclePose | None, top: float, state: LifeState) -> None:
         """Request the column of a take-off or landing, whose upper end is at least `top` above the ground, m."""

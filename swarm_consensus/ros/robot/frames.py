@@ -57,6 +57,7 @@ class RobotFrames:
         self.worlds = (self.names.world,) if self.names.world else WORLDS
         self.body = self.names.body  # the frame that located odometry describes; '' if it has no name
         self.is_body_assumed = False  # only the absence of a transform suggests that `body` is not a sensor
+        self.is_localised = False  # a moving transform places the latest odometry's frame in the world frame
         self.command_heading = 0.0  # rad, of the frame of ``cmd_vel`` in the world frame, if that frame is fixed
 
     def listen(self) -> Transforms:
@@ -71,25 +72,33 @@ class RobotFrames:
 
         `odometry` describes the frame `child` in `frame`, at a ROS time in s.
         """
-        self._time = time
-        self._odometry_frame = frame_name(frame)
-        self._used = []
-        origin = self._in_world(self._odometry_frame, self._used)
-        mount = self._mount(frame_name(child))
+        body = self.centred(odometry, frame, child, time)
+        above: list[Transform] = []
+        origin = self._in_world(self._odometry_frame, above)
+        self._used = above + self._used
+        self.is_localised = any(each.stamp is not None for each in above)
         commanded = self.place(self.names.command) if self.names.command in WORLDS else IDENTITY
         if isinstance(origin, str):
             return origin
-        if isinstance(mount, str):
-            return mount
+        if isinstance(body, str):
+            return body
         if isinstance(commanded, str):
             return f"cmd_vel cannot be sent, because {commanded}"
         self.command_heading = 0.0 if commanded is IDENTITY else heading_of(commanded.orientation)
-        if mount is not IDENTITY:
-            odometry = _of_body(odometry, mount)
         if origin is IDENTITY:
-            return odometry
-        moved = origin.of(Pose(odometry.position, odometry.orientation))
-        return replace(odometry, position=moved.position, orientation=moved.orientation)
+            return body
+        moved = origin.of(Pose(body.position, body.orientation))
+        return replace(body, position=moved.position, orientation=moved.orientation)
+
+    def centred(self, odometry: Odometry, frame: str, child: str, time: float) -> Odometry | str:
+        """Return the body's odometry in `frame`, or why it is unknown. The arguments are those of `locate`."""
+        self._time = time
+        self._odometry_frame = frame_name(frame)
+        self._used = []
+        mount = self._mount(frame_name(child))
+        if isinstance(mount, str):
+            return mount
+        return odometry if mount is IDENTITY else _of_body(odometry, mount)
 
     def place(self, frame: str) -> Pose | str:
         """Return the pose of a command's frame in the world frame, or why it is unknown.

@@ -25,7 +25,6 @@ from swarm_consensus.robot.messages import Odometry, TickInput, VehicleState
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.conversions import (
     charge_from_ros,
-    deserialised,
     odometry_frames,
     odometry_from_ros,
     readings_from_ros,
@@ -34,6 +33,7 @@ from swarm_consensus.ros.conversions import (
 from swarm_consensus.ros.link.radio_link import OWN_TOPICS, RadioLink
 from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.robot.battery import BatteryReader
+from swarm_consensus.ros.robot.covariance import PositionCovariance
 from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.ticks import read_stamp, tick_at
@@ -47,7 +47,6 @@ if TYPE_CHECKING:
 
 OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
 POLLS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late
-COVARIANCE_S = 5.0  # s, between two checks of the odometry covariance
 _BACKLOG = 1024  # frames buffered per tick
 _WARNINGS = 64  # kinds of warning that are logged
 _DIGITS = str.maketrans("", "", "0123456789")
@@ -65,14 +64,11 @@ class OdometryReader:
         Tick rate, Hz.
     frames
         Moves the odometry to the body and into the world frame.
-    bound
-        Assumed bound on the distance between the body and its odometry, m.
     """
 
-    def __init__(self, rate: int, frames: RobotFrames, bound: float = math.inf) -> None:
+    def __init__(self, rate: int, frames: RobotFrames) -> None:
         self._rate = rate
         self._frames = frames
-        self._bound = bound
         self.stamped = False  # whether the last message had a stamp
         self.needs_frame = False  # whether an empty ``frame_id`` is refused, instead of read as the world frame
 
@@ -107,17 +103,6 @@ class OdometryReader:
         if isinstance(found, str) or found is odometry or np.abs(found.position).max() <= FARTHEST:
             return found
         return _fault((*found.position.tolist(), *numbers[3:]))
-
-    def doubt(self, data: bytes) -> str:
-        """Return a warning if the reported covariance exceeds the error that the safety margins allow for, or ''."""
-        message = deserialised(data, OdometryMessage)
-        widest = 0.0 if message is None else max(float(message.pose.covariance[0]), float(message.pose.covariance[7]))
-        if not math.isfinite(widest) or widest <= self._bound**2:
-            return ""
-        return (
-            f"odom covariance implies an error of {math.sqrt(widest):.2f} m, but safety margins allow for"
-            f" {self._bound:.2f} m (the vehicle's tracking_m)"
-        )
 
 
 def _fault(numbers: tuple[float, ...]) -> str:
@@ -314,8 +299,9 @@ class FromClock:
         self._clock, self._logger = node.get_clock(), node.get_logger()
         names = FrameNames(world=drivers.world_frame, body=drivers.body_frame)
         self.frames = frames or RobotFrames(steady, partial(listen, node), names)
-        self._reader = OdometryReader(rate, self.frames, drivers.bound)
+        self._reader = OdometryReader(rate, self.frames)
         self._reader.needs_frame = drivers.needs_frame
+        self._covariance = PositionCovariance(node) if drivers.use_covariance else None
         self.scans: ScanInput | None = None  # set by the node if the vehicle has a scanner
         self.emulator: RadioEmulator | None = None  # likewise, if the world has `radio.emulate`
         self.dropping: Callable[[str], AbstractContextManager[object]] = nullcontext  # likewise; see `GuardedNode`
@@ -323,7 +309,6 @@ class FromClock:
         self._odometry: Odometry | None = None
         self._fault = ""  # why the last unusable odometry message was rejected
         self._faulty = -DEADMAN_S  # when it arrived
-        self._doubts = -COVARIANCE_S  # when the covariance was last checked
         self._warned: set[str] = set()
         self._last_message = b""  # the last odometry message
         self._measured = -DEADMAN_S
@@ -355,15 +340,20 @@ class FromClock:
         self._odometry = None if isinstance(found, str) else found
         if isinstance(found, str):
             self._fault, self._faulty = found, now
-        elif self.scans is not None:
-            self.scans.add_odometry(data, found)
+        else:
+            self._take(data, found)
         if data != self._last_message or not self._reader.stamped:  # a repeated message is not a new measurement
             self._measured = now
         self._last_message = data
-        if now - self._doubts >= COVARIANCE_S:
-            self._doubts = now
-            self._warn(self._reader.doubt(data))
-            self._warn(assumed_body(self.frames.body) if self.frames.is_body_assumed else "")
+
+    def _take(self, data: bytes, odometry: Odometry) -> None:
+        """Complete usable odometry with its reported error, and pass it to the scans."""
+        if self._covariance is not None:
+            odometry.deviation = self._covariance.deviation(data, self.frames.is_localised)
+        if self.scans is not None:
+            self.scans.add_odometry(data, odometry)
+        if self.frames.is_body_assumed:
+            self._warn(assumed_body(self.frames.body))
 
     def _warn(self, text: str) -> None:
         """Log a warning once, treating messages that differ only in their numbers as the same."""

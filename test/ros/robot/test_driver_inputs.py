@@ -18,14 +18,13 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.commands import CommandPublisher
 from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
-from swarm_consensus.ros.robot.inputs import COVARIANCE_S, DriverSettings, FromClock, OdometryReader
+from swarm_consensus.ros.robot.inputs import FromClock, OdometryReader
 
 
-def message(frame: str = "map", x: float = 1.0, w: float = 1.0, deviation: float = 0.0) -> bytes:
+def message(frame: str = "map", x: float = 1.0, w: float = 1.0) -> bytes:
     told = OdometryMessage()
     told.header.frame_id = frame
     told.pose.pose.position.x, told.pose.pose.orientation.w = x, w
-    told.pose.covariance[0] = deviation**2
     return serialize_message(told)
 
 
@@ -66,17 +65,6 @@ def test_odometry_stamped_in_the_future_is_rejected() -> None:
     read = reader()
     assert read.untimely(serialize_message(told), 40 * 10**9) == "its stamp is 60.0 s ahead of this computer's ROS time"
     assert read.untimely(serialize_message(told), 100 * 10**9) == ""
-
-
-def test_large_covariance_is_logged_once() -> None:
-    node, steady = FakeNode(), FakeClock()
-    steady.pass_s(100.0)
-    FromClock(node, RATE, CLOCK, lambda _: None, steady, drivers=DriverSettings(bound=0.2))
-    for deviation in (0.1, 0.8, 0.9):
-        node.hear("odom", message(deviation=deviation))
-        steady.pass_s(COVARIANCE_S)
-    assert len(node.warned) == 1
-    assert "covariance implies an error of 0.80 m, but safety margins allow for 0.20 m" in node.warned[0]
 
 
 def test_status_names_the_odometry_fault() -> None:

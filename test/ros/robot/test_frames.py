@@ -32,7 +32,7 @@ from swarm_consensus.ros.conversions import command_from_ros
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import tf
 from swarm_consensus.ros.robot.frames import DISCOVERY_S, FrameNames, RobotFrames
-from swarm_consensus.ros.robot.inputs import COVARIANCE_S, DriverSettings, FromClock
+from swarm_consensus.ros.robot.inputs import DriverSettings, FromClock
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.transforms import DEEPEST, IDENTITY, MOST_FRAMES, OLD_S, Pose, Transforms
 
@@ -233,7 +233,7 @@ def test_an_unknown_child_frame_counts_as_the_body_with_a_warning() -> None:
     rig = Rig("map", "marker")
     for parent, child in (("map", "marker"), ("map", "odom"), ("odom", "base_link")):  # motion capture and wheels
         rig.send(parent, child, 0.5)
-    assert rig.run(COVARIANCE_S + 0.1) == 1.0
+    assert rig.run(DISCOVERY_S + 0.1) == 1.0
     (warning,) = rig.node.warned
     assert "'marker', which is assumed to be the robot's centre" in warning
 

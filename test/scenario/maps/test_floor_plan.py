@@ -15,6 +15,8 @@ from hypothesis.extra.numpy import arrays
 from PIL import Image
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.ground_station.fleet.folders import make
+from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.maps.occupancy import read_cells
@@ -270,3 +272,14 @@ def test_a_mask_whose_zones_are_too_light_is_refused(tmp_path: Path) -> None:
     with pytest.raises(InputError, match=r"closes nothing, although 2 pixels .* paint its zones black"):
         _cells(tmp_path, [128, 128, 255], True)
     assert _cells(tmp_path, [255, 255], True) == [False, False]
+
+
+@pytest.mark.parametrize("is_imported", [False, True])
+def test_a_map_with_a_yaw_is_not_deployed(tmp_path: Path, is_imported: bool) -> None:
+    path, world = _saved(tmp_path, _two_rooms(), origin=[-5, -4, 0.1]), tmp_path / "site.yaml"
+    robots = "robots: [{name: a, vehicle: turtlebot, position_m: [-2, 0]}], mission: {behaviour: wait}"
+    own = f"{{file_version: 1, name: site, map: plan.yaml, radio: {{range_m: 40}}, {robots}, duration_s: 9}}"
+    world.write_text(imported(path, 0.1)[0] if is_imported else own)
+    with pytest.raises(InputError, match=r"plan\.yaml: origin has a yaw of 0\.1 rad, must be 0: AMCL"):
+        make(str(world), tmp_path / "fleet", Starting())
+    assert not (tmp_path / "fleet").exists()

@@ -1,0 +1,26 @@
+# What is unknown about a vehicle, taken as harmless.
+a reported position error widens no margin:
+  file: robot/tracking/body.py
+  old: max(control.horizontal, self.reported.margin)
+  new: control.horizontal
+  origin: docs/specification/ros-interface.md
+a rover drives along a wall while its error grows:
+  file: robot/tracking/reported_error.py
+  old: and self._is_within(beyond)
+  new: and False
+  origin: docs/specification/ros-interface.md
+assumed brakes allow the full speed:
+  file: scenario/assumed_brakes.py
+  old: replace(before, speed=own)
+  new: before
+  origin: docs/specification/vehicles.md
+a drone arms with an unknown charge:
+  file: vehicles/mavlink/pilot.py
+  old: task.needs_charge and math.isnan(telemetry.charge)
+  new: 'False'
+  origin: docs/autopilots.md
+a drone flies on after its battery has fallen silent:
+  file: robot/sortie/control.py
+  old: self._endurance.must_return or self._has_lost_charge
+  new: self._endurance.must_return
+  origin: docs/flying.md
