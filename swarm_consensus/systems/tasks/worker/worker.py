@@ -66,8 +66,7 @@ class TaskWorker:
         self.absence = self._absence_of_world()
         self._reporter = Reporter(self._own, board, client, self.bidder, self.absence, self._spare_energy)
         self._booking = Booking(self._own, board, validator.site)
-        radios = validator.site.radios
-        self._area = None if robot.areas is None or radios is None else DeadSpotArea(robot, robot.areas, radios)
+        self._area = self._dead_spot_area()
         self._finished: Execution | None = None  # the robot has gone on to its booked task, and the log lacks that
         self.state = WorkerState.IDLE
         self.execution: Execution | None = None
@@ -80,8 +79,13 @@ class TaskWorker:
         self.bidder.follow_site(validator)
         self._resting.follow_site(validator.site)
         self._booking.site = validator.site
+        self._area = self._dead_spot_area()
         if self.execution is not None:
             self.execution.follow_site(validator.checks_for(self.execution.task))
+
+    def _dead_spot_area(self) -> DeadSpotArea | None:
+        robot, radios = self._robot, self._validator.site.radios
+        return None if robot.areas is None or radios is None else DeadSpotArea(robot, robot.areas, radios)
 
     def _absence_of_world(self) -> Absence:
         config = self._robot.config
