@@ -455,7 +455,7 @@ def _calibrate(args: argparse.Namespace) -> int:
     sys.stderr.write(announced(plan))
     if not args.yes:
         confirm(sys.stdin)
-    from swarm_consensus.ros.drivers.calibrator import calibrate  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.calibrator import calibrate  # noqa: PLC0415 - ROS is optional
 
     def report_step(step: str) -> None:
         sys.stderr.write(f"{plan.robot} {step}\n")

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from swarm_consensus.ros.drivers.calibrator import Calibrator
+from swarm_consensus.ros.station.calibrator import Calibrator
 from swarm_consensus.vehicles.calibration.plan import Plan
 
 

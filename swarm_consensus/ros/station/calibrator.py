@@ -2,6 +2,7 @@
 
 ==================  =================================  ====================================================
 in ``odom``         nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body frame
+in ``/tf``          tf2_msgs/TFMessage                 and ``/tf_static``; only if ``odom`` describes a sensor
 out ``cmd_vel``     geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
 ==================  =================================  ====================================================
 
@@ -12,6 +13,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from geometry_msgs.msg import Twist, TwistStamped
@@ -22,12 +25,14 @@ from rclpy.parameter import Parameter
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.messages import STOP, VelocityCommand
-from swarm_consensus.ros.conversions import command_to_ros, odometry_from_ros
+from swarm_consensus.ros.conversions import command_to_ros, odometry_frames, odometry_from_ros
 from swarm_consensus.ros.drivers.deadman import NAME as DEADMAN
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.processes import single_instance
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
+from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import read_numbers
 from swarm_consensus.utilities.cdr import ODOMETRY, pack_stamp, pack_texts
@@ -61,6 +66,9 @@ class Calibrator(Node):
         self._reading: Reading | None = None  # received since the last step
         self._last = b""  # the last odometry message
         self._stamps = StampClock()
+        names = FrameNames(plan.robot, body=plan.body_frame)
+        self._frames = RobotFrames(time.monotonic, partial(listen, self), names)
+        self._unused = ""  # why the last odometry could not be moved to the body
         self.begun = False  # the driver has been found
         self._born = self._stepped = time.monotonic()
         self._coordinates = pack_texts(f"{plan.robot}/base_link")
@@ -88,8 +96,15 @@ class Calibrator(Node):
         late = tick_at(self.get_clock().now().nanoseconds, RATE) - tick
         if odometry is None or (tick and late >= STALE_S * RATE):
             return
+        stamp = read_numbers(data, ODOMETRY)[0]
+        body = self._frames.centred(
+            odometry, *odometry_frames(data), 1e-9 * (stamp or self.get_clock().now().nanoseconds)
+        )
+        self._unused = body.replace("Set body_frame to", "Set --body-frame to") if isinstance(body, str) else ""
+        if isinstance(body, str):
+            return
         if data != self._last or not tick:  # a repeated message is not a new measurement, unless it is unstamped
-            self._reading = Reading(self._measured_at(read_numbers(data, ODOMETRY)[0]), odometry)
+            self._reading = Reading(self._measured_at(stamp), body)
         self._last = data
 
     def _measured_at(self, stamp: int) -> float:
@@ -107,10 +122,21 @@ class Calibrator(Node):
             self._doing = self._flight.doing
             self._tell(self._doing)
         if isinstance(answer, Ended):
-            self.ended = answer
+            self.ended = self._explained(answer)
             self._end()
         elif answer is not None:
             self._send(answer)
+
+    def _explained(self, ended: Ended) -> Ended:
+        """Add to a failure what the odometry's frame may have to do with it."""
+        if ended.data is None and self._unused:
+            return replace(ended, reason=f"{ended.reason}; odometry is not used: {self._unused}")
+        if ended.data is None and self._frames.is_body_assumed:
+            doubt = (
+                f"odometry describes '{self._frames.body}': if that is a sensor, publish its transform from base_link"
+            )
+            return replace(ended, reason=f"{ended.reason}; {doubt} on /tf_static")
+        return ended
 
     def _ready(self) -> bool:
         """Return whether the driver has been found at least once."""
@@ -137,8 +163,10 @@ class Calibrator(Node):
         """Describe which of the driver's topics is missing."""
         if self._plan.sim_time and not self.get_clock().now().nanoseconds:
             return f"no simulated time on /clock within {self._wait:g} s: start the simulation, or leave out --sim-time"
+        odom = self.resolve_topic_name(self._plan.odom)
+        if self._unused:
+            return f"the odometry on {odom} is not used: {self._unused}"
         if self._reading is None:
-            odom = self.resolve_topic_name(self._plan.odom)
             return (
                 f"no usable odometry on {odom} within {self._wait:g} s: start the vehicle's driver, in the same "
                 f"ROS_DOMAIN_ID and with a clock that agrees, or name its topic with --odom"
