@@ -164,6 +164,8 @@ def _add(args: argparse.Namespace) -> int:
 
     made = add(Path(args.fleet), args.name, args.vehicle, None if args.keys is None else Path(args.keys))
     sys.stdout.write(f"{made.folder / args.name}: added; the other robots learn of it when it starts\n")
+    if not made.starts_armed:
+        sys.stdout.write(f"It starts disarmed. To let it move: swarm command arm --to {args.name}\n")
     user = open_fleet(made.folder)[0].starting.user
     _say_copy(made, "it to the robot", args.name, user, [name for name in made.elsewhere if name == args.name])
     sys.stderr.writelines(f"swarm: warning: {text}\n" for text in made.warnings)

@@ -106,10 +106,14 @@ class Days:
 
     def order(self, x: float, y: float) -> None:
         """Give an order, which must be committed later in the log than all before it."""
-        command = documented("swarm command").replace("halt", f"goto {x} {y}")
-        output = self.desk(f"cd fleet/ground-station && {command} --wait {PATIENCE_S}")
+        output = self.desk(f"{documented('swarm command halt').replace('halt', f'goto {x} {y}')} --wait {PATIENCE_S}")
         self.entries.append(int(re.findall(r"allowed, entry (\d+)", output)[-1]))
         assert self.entries == sorted(set(self.entries))
+
+    def arm(self, robots: Sequence[str]) -> None:
+        """Arm the fleet once these robots have started, since an earlier order does not count for them."""
+        self.until(f"{robots} do not all start", lambda: all(map(self.says, robots)))
+        self.desk(f"{documented('swarm command arm')} --wait {PATIENCE_S}")
 
     def word(self, start: str, robot: str, options: str = "", status: int = 0) -> str:
         return self.desk(f"{documented(start, robot)} {options} --wait {PATIENCE_S}", status)
@@ -127,6 +131,7 @@ class Days:
         for number, robot in enumerate(self.founders):
             self.power(robot, 0.0, SPACING_M * number)
         self.start(self.founders)
+        self.arm(self.founders)
         self.move(self.founders)
 
     def evening(self) -> None:
@@ -157,11 +162,13 @@ class Days:
         self.until(f"not all wait for {absent}", lambda: all(waits.match(self.says(each)) for each in self.running))
         assert all(math.dist(self.place(robot), at) < STILL_M for robot, at in before.items())
         assert f"{absent} is away" in self.word("swarm fleet away", absent)
+        self.arm(self.running)
         self.move(self.running)
 
     def morning(self) -> None:
         """All robots on the site start from their old folders, and move."""
         self.start(self._on_site)
+        self.arm(self.running)
         self.move(self.running)
 
     def remove(self, robot: str) -> None:
@@ -176,6 +183,7 @@ class Days:
         self.power(robot, x - 2.0 * SPACING_M, y + 2.0 * SPACING_M)
         self._on_site.append(robot)
         self.start([robot])
+        self.arm([robot])
         self.move([robot])
         self.move(self.running)
         assert all(process.poll() is None for process in others.values()), self.site.told()

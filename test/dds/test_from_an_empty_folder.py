@@ -67,6 +67,8 @@ def test_three_robots_start_by_the_tutorial_pass_preflight_gather_and_are_update
     while not ready():
         pass
     assert not re.search("warning|differs", site.log("preflight").read_text()), site.told()
+    assert all(math.dist(site.track(robot).popitem()[1], start) < 0.01 for robot, start in STARTS.items())
+    assert site.do(DESK, block("swarm command arm"), "arm") == 0, site.told()
     while not gathered():
         assert ready(), site.told()
     for robot in STARTS:  # as `systemctl restart` after an update of the package

@@ -56,6 +56,7 @@ def test_the_tutorials_law_forms_its_shape_and_the_records_replay(link: str, tmp
             site.start(DESK, f"exec sh fleet/{robot}/start", robot)
         said = site.until_passes("cd fleet/ground-station; swarm preflight world.yaml", "preflight")
         assert "(range 6 m, loss 20 %)" in said
+        assert site.do(DESK, "swarm command arm", "arm") == 0, site.told()
         site.until(lambda: np.ptp(site.positions()[-1, :, :2] - slots, axis=0).max() < 0.1)
         assert site.least_distance() > 1.0
         for robot in starts:

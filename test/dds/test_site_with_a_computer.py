@@ -47,7 +47,7 @@ class TwoRooms:
         site, here = self.site, "ROS_AUTOMATIC_DISCOVERY_RANGE=LOCALHOST"
         (site.folder / DESK / "site.yaml").write_text(json.dumps(world()))
         copies = [f"rsync -a fleet/{name}/ robot@{name}:mission" for name in (*STARTS, OFFICE)]
-        copies.append(f"rsync -a fleet/ground-station/ robot@{OFFICE}:station")
+        copies.append(f"rsync -a fleet/task-gateway/ robot@{OFFICE}:station")
         assert site.do(DESK, " && ".join(["swarm fleet make site.yaml link:=udp", *copies]), "make") == 0, site.told()
         finds_tf = f'export PYTHONPATH="$PYTHONPATH:{os.environ.get("PYTHONPATH", "")}"'
         for row, name in enumerate(STARTS):
@@ -57,6 +57,8 @@ class TwoRooms:
         for name in (OFFICE, *STARTS):
             site.start(name, "exec sh mission/start", name)
         site.start(OFFICE, f"export SWARM_GATEWAY_TOKEN={TOKEN} && exec sh station/gateway", "gateway")
+        self.until(lambda: sum(each["heard"] for each in self.ask("GET", "/robots") or ()) > len(STARTS))
+        assert site.do(DESK, "swarm command arm --wait 60", "arm") == 0, site.told()
 
     def watch(self) -> None:
         """Measure the distances, and plug in exactly the rovers that are in coverage."""

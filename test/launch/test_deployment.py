@@ -145,6 +145,7 @@ def test_three_robots_deployed_by_the_readme_deliver_its_orders(site: Site, worl
 
     until(lambda: desk(command("swarm preflight"), "preflight"))
     assert "from source" not in site.log("preflight").read_text()
+    assert desk(command("swarm command arm"), "arm"), site.told()
     until(all_are_done)
     tracks = [site.track(robot) for robot in starts]
     assert all(any(has_served(track, task) for track in tracks) for task in world["tasks"])

@@ -180,7 +180,8 @@ def test_a_folder_of_an_earlier_release_opens_and_lacks_its_modules() -> None:
     del record["sources"]
     (FLEET / GROUND / "fleet.json").write_text(json.dumps(record))
     for name in FOLDERS:
-        modules.remove_outdated(FLEET / name, {})
+        for path in modules.outdated_copies(FLEET / name, {}):
+            path.unlink(missing_ok=True)
     assert "lab_law.py is missing: run 'swarm fleet make' to create it" in problems()["a"]
     add(FLEET, "c", "turtlebot3")
     made()

@@ -42,6 +42,7 @@ def world(count: int, scanner: bool, **keys: Any) -> dict[str, Any]:
         "robots": [{"name": f"rover_{number}", "vehicle": vehicle} for number, vehicle in enumerate(vehicles)],
         "security": {"seal": "identity"},
         "agreement": {},
+        "armed": True,
         "mission": {"behaviour": "go_to", "goal_m": [7, 0]},
         "duration_s": 60,
     } | keys
