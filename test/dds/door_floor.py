@@ -36,7 +36,7 @@ def world() -> dict[str, Any]:
         "mission": {"behaviour": "tasks"},
         "agreement": {"computers": ["office"]},
         "security": {"seal": "identity"},
-        "operators": [{"name": "ada", "role": "administrator"}],
+        "operators": [{"name": "ada", "role": "administrator"}, {"name": "wms", "role": "operator"}],
         "duration_s": 300,
     }
 
