@@ -24,6 +24,7 @@ a corridor keeps no margin from scans: test/safety/test_rectangle.py::test_in_a_
 a decision needs only a majority: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[small_quorum]
 a delayed submission is not checked again: test/systems/tasks/board/test_history.py::test_a_submission_that_was_delayed_beyond_the_boards_memory_is_refused
 a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
+a direct order needs no valid signature: test/systems/operators/test_direct_orders.py::test_no_other_key_arms_a_robot
 a distance from before a placement allows travel: test/safety/test_travel.py::test_a_distance_from_before_a_placement_allows_no_travel
 a distance to an outdated state allows travel: test/safety/test_travel.py::test_the_travel_stays_within_its_bound_although_a_newer_state_of_the_lost_robot_arrives
 a dock accepts an old release: test/agreement/test_claim.py::test_delayed_release_from_before_a_crash_is_ignored
@@ -94,6 +95,7 @@ a placement ignores misplaced robots: test/safety/test_base_case.py::test_mispla
 a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
 a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
+a power-on forgets a local disarm: test/systems/operators/test_power_on.py::test_a_local_disarm_holds_until_a_later_signed_arm[direct]
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
 a promise ends before the window: test/worlds/test_dead_spots.py::test_a_robot_that_restarts_goes_on_once_all_teammates_have_its_new_position[deaf0-stands0]
 a promised area ends without a grant: test/safety/test_promised_areas.py::test_a_promise_binds_for_as_long_as_any_robot_relies_on_it[seeds0]
@@ -102,6 +104,7 @@ a promised area needs no quorum: test/safety/test_promised_areas.py::test_a_prom
 a promised area outlasts a later sign of life: test/safety/test_promised_areas.py::test_a_promise_binds_for_as_long_as_any_robot_relies_on_it[seeds0]
 a proposed value is not validated: test/agreement/test_byzantine.py::test_two_attackers_together_achieve_nothing[forges+forges]
 a proposer ignores old names: test/ground_station/gateway/test_swarm_client.py::test_a_robot_with_a_new_disk_learns_old_names_and_events_from_the_others
+a real robot starts armed: test/ground_station/fleet/test_safe_defaults.py::test_a_fleet_starts_disarmed_and_its_station_can_sign_a_halt_without_options[direct]
 a rectangle believes a pose that has jumped: test/safety/test_rectangle.py::test_a_robot_in_an_aisle_does_not_turn_to_relocalise_when_its_pose_jumps_into_the_open
 a rectangle drives onto unseen floor: test/safety/test_rectangle.py::test_a_rover_stops_before_a_wall_that_its_last_scan_has_placed_too_far
 a rectangle ignores new returns: test/safety/test_rectangle.py::test_something_that_is_put_on_free_floor_stops_the_rover
@@ -119,6 +122,7 @@ a repeated command runs again: test/agreement/test_sessions.py::test_a_command_t
 a repeated order empties another load: test/ground_station/gateway/test_swarm_client.py::test_a_late_repetition_of_empty_leaves_the_next_load_on_board
 a repeated order overrides another action: test/ground_station/gateway/test_swarm_client.py::test_reinstate_overrides_only_the_action_that_it_names
 a repeated transform counts as fresh: test/robot/test_transform_age.py::test_a_transform_that_repeats_its_stamp_becomes_stale[0.0-True]
+a replay makes a direct order new: test/systems/operators/test_power_on.py::test_a_recorded_arm_does_not_start_a_robot_that_has_never_heard_it
 a replica goes on after a failed entry: test/robot/test_internal_errors.py::test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program
 a replica is current without a read: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
@@ -208,6 +212,7 @@ a wide blind sector counts as a post: test/worlds/test_true_bodies.py::test_scan
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
 an action begins on the way: test/systems/tasks/deliveries/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
 an action counts as published once it is durable: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
+an arm from before the power-on starts a robot: test/systems/operators/test_power_on.py::test_an_arm_from_before_the_power_on_starts_no_robot[direct]
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an external controller may drive against a lane: test/robot/test_delegation.py::test_a_controller_cannot_drive_against_a_lane
@@ -239,6 +244,7 @@ checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_i
 corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them
 creep mode ends beside unseen floor: test/safety/test_rectangle.py::test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector
 creep mode ends without room: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
+direct orders are not stored: test/systems/operators/test_power_on.py::test_an_armed_robot_goes_on_after_a_crash_of_its_node[direct]
 drones do not keep right: test/safety/test_columns.py::test_four_drones_with_plain_gps_form_a_roundabout
 each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 elections never time out apart: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
