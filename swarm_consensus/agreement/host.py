@@ -60,6 +60,7 @@ class LogHost:
     """
 
     named_node = NamedNode
+    named_replica = NamedReplica
 
     def __init__(
         self,
@@ -96,7 +97,7 @@ class LogHost:
         if self.roster is None:
             self._replica = Replica(*parts, alone_after=self._alone_after)
         else:
-            self._replica = NamedReplica(
+            self._replica = self.named_replica(
                 *parts, self._machines, self.roster, self._initial, self._alone_after, self.named_node
             )
 

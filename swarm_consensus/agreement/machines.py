@@ -17,6 +17,7 @@ from swarm_consensus.errors import try_decode
 # Names of the shipped state machines whose commands `swarm log` decodes. They are part of the stored format.
 REPORTS, LOCKS, PERMITS, JOBS = "reports", "locks", "permit", "job"
 _ROSTER = ""  # name of the roster among the states in a snapshot
+_SKIPPED = "\0"  # likewise of the skipped entries
 AROUND = 24  # bytes of an entry besides the names
 _START = b"\x95\x03"  # how every encoded part begins
 
@@ -90,6 +91,7 @@ _decoder = msgspec.msgpack.Decoder(_Addressed)
 _report_decoder = msgspec.msgpack.Decoder(Report)
 _reports_decoder = msgspec.msgpack.Decoder(dict[int, tuple[int, int]])
 _record_decoder = msgspec.msgpack.Decoder(RosterRecord)
+_skipped_decoder = msgspec.msgpack.Decoder(dict[str, int])
 _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State)
 
 
@@ -139,6 +141,8 @@ class Machines:
         self.digest = b""  # hash chain over all applied commands and their indexes, to compare replicas
         self.record = RosterRecord()
         self.first: tuple[str, ...] = ()  # the roster of the entries before the first recorded one, if it is known
+        self.void: set[int] = set()  # indexes of the entries that are to have no effect; see `skipping`
+        self.skipped: dict[str, int] = {}  # by state machine: the last such entry that has been passed
         self._machines = {name: machines[name] for name in sorted(machines)}
         self._hidden: bytes | None = None  # the replicated state, while the machines show another roster
 
@@ -148,6 +152,9 @@ class Machines:
         self.index = index
         self.digest = blake2b(self.digest + index.to_bytes(8, "big") + command, digest_size=8).digest()
         found = unpack(command)
+        if index in self.void:
+            self.skipped[found[0] if found else ""] = index
+            return b""
         machine = self._machines.get(found[0]) if found else None
         return machine.apply(index, found[1]) if machine and found else b""
 
@@ -214,12 +221,15 @@ class Machines:
         states = {name: machine.snapshot() for name, machine in self._machines.items()}
         if self.record != RosterRecord():
             states[_ROSTER] = _encoder.encode(self.record)
+        if self.skipped:
+            states[_SKIPPED] = _encoder.encode(self.skipped)
         return _encoder.encode((self.index, self.digest, states))
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot."""
         self.index, self.digest, states = _state_decoder.decode(state)
         self.record = _record_decoder.decode(states[_ROSTER]) if _ROSTER in states else RosterRecord()
+        self.skipped = _skipped_decoder.decode(states[_SKIPPED]) if _SKIPPED in states else {}
         self._hidden = None
         for name, each in states.items():
             if name in self._machines:

@@ -11,13 +11,13 @@ import pytest
 from experiments.gateway import Depot, delivery, depot
 
 from swarm_consensus import Simulation
-from swarm_consensus.ground_station.client.errors import UnconfirmedError
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.systems.operators.commands import Commands
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.operators.feasibility import Feasibility
-from swarm_consensus.systems.operators.order_syntax import Goto, OrderValidator, order
+from swarm_consensus.systems.operators.order_syntax import Fence, Goto, OrderValidator, order
 from swarm_consensus.systems.operators.orders import OrderDesk
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.tasks.board.board import TaskBoard
@@ -124,21 +124,93 @@ def test_a_drone_that_an_internal_error_has_stopped_lands():
         assert sim.state.positions[0, 2] < 0.2
 
 
-def test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program(swarm):
+def logs_of(swarm):
+    return [agent.part(LogComponent).log_node for agent in swarm.loop.agents]
+
+
+def restart(swarm, robots=range(3)):
+    for switch in (swarm.engine.switch_off, swarm.engine.switch_on):
+        for robot in robots:
+            switch(robot)
+        swarm.step()
+
+
+def assert_replicas_are_equal(swarm):
+    swarm.until(lambda: len({log._machines.index for log in logs_of(swarm)}) == 1)
+    assert len({log._machines.snapshot() for log in logs_of(swarm)}) == 1
+
+
+def breaking(name, is_affected=lambda board: True):
+    """Make the board raise when it has half added a task."""
+    add = TaskBoard._list
+
+    def broken(board, entry):
+        add(board, entry)
+        if entry.task.name == name and is_affected(board):
+            raise FAILURE
+
+    return patch.object(TaskBoard, "_list", broken)
+
+
+def test_an_entry_that_most_voters_cannot_apply_is_skipped_by_all_and_stays_so_with_a_repaired_program(swarm):
     client = swarm.connect("wms")
     swarm.submit(client, FAR)
-    with failing(TaskBoard, "add"):
-        with pytest.raises(UnconfirmedError):
-            swarm.submit(client, delivery("a", 1))
-        for _ in range(2):  # also after a restart
-            swarm.until(lambda: sum(each.hold is not None for each in errors_of(swarm)) >= 2)
-            for agent in [agent for agent in swarm.loop.agents if agent.parts.systems.errors.hold]:
-                assert "OverflowError" in agent.part(LogComponent).log_node.stopped
-                assert agent.decision.cause.reason is Reason.FAULT
-            for switch in (swarm.engine.switch_off, swarm.engine.switch_on):
-                swarm.step()
-                for robot in range(3):
-                    switch(robot)
+    capable = swarm.loop.agents[2].part(TasksComponent).board
+    with breaking("bad", lambda board: board is not capable):
+        client.submit(client.validator.parse_live(delivery("bad", 1)))
+        swarm.until(lambda: any(log.failed for log in logs_of(swarm)))
+        stuck = next(agent for agent in swarm.loop.agents if agent.part(LogComponent).log_node.failed)
+        assert stuck.decision.cause.reason is Reason.FAULT
+        swarm.clients.remove(client)  # which would repeat it
+        swarm.until(lambda: all(log.last_skipped("commands") and not log.failed for log in logs_of(swarm)))
+        swarm.wait(3.0)
+    for _ in range(2):  # also after a restart
+        assert_replicas_are_equal(swarm)
+        assert [list(agent.part(TasksComponent).board.named) for agent in swarm.loop.agents] == [["far"]] * 3
+        restart(swarm)
+        swarm.wait(4.0)
+
+
+def test_a_skipped_order_halts_the_robots_until_an_operator_resumes_them(swarm):
+    """It may have been a restraint."""
+    client = swarm.connect("ada")
+    swarm.submit(client, FAR)
+    with failing(Commands, "_give"):
+        client.orders.send(order("fence", Fence([(0, 0), (4, 0), (4, 6), (0, 6)])))
+        swarm.until(lambda: all(log.last_skipped("commands") for log in logs_of(swarm)))
+        swarm.clients.remove(client)
+        restart(swarm)
+        swarm.wait(8.0)
+    assert all("skipped the order" in agent.decision.cause.text for agent in swarm.loop.agents)
+    swarm.connect("ada").orders.send(order("resume"))
+    swarm.until(lambda: swarm.engine.truth.position[0, 0] > 5.0)
+
+
+def test_a_leader_that_alone_cannot_apply_an_entry_gives_way(swarm):
+    client = swarm.connect("wms")
+    swarm.submit(client, FAR)
+    leader = swarm.leader
+    board = swarm.loop.agents[leader].part(TasksComponent).board
+    with breaking("a", lambda each: each is board):
+        client.submit(client.validator.parse_live(delivery("a", 1, robots=[f"bot_{1 + (leader == 1)}"])))
+        swarm.until(lambda: logs_of(swarm)[leader].stopped and swarm.leader != leader)
+    restart(swarm, [leader])
+    swarm.until(lambda: swarm.actions["a", "unload"])
+    assert_replicas_are_equal(swarm)
+    assert not any(log.last_skipped("commands") for log in logs_of(swarm))
+
+
+def test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program(swarm):
+    """It has taken effect under an earlier program, so it must not be skipped."""
+    swarm.submit(swarm.connect("wms"), delivery("a", 1))
+    assert_replicas_are_equal(swarm)
+    with breaking("a"):
+        restart(swarm)
+        swarm.until(lambda: any("OverflowError" in log.stopped for log in logs_of(swarm)), 30.0)
+        assert all(log.failed for log in logs_of(swarm))
+        assert all(agent.decision.cause for agent in swarm.loop.agents)
+        assert not any(log.last_skipped("commands") for log in logs_of(swarm))
+    restart(swarm)
     swarm.until(lambda: swarm.actions["a", "unload"])
     assert not any(each.text for each in errors_of(swarm))
 

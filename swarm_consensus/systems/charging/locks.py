@@ -18,6 +18,7 @@ from swarm_consensus.agreement.quorum import majority
 from swarm_consensus.agreement.raft.messages import COMMAND
 from swarm_consensus.agreement.semaphore import GiveBack, PermitGrant, Place, Reclaim, Semaphores, read
 from swarm_consensus.agreement.sessions import Sessions
+from swarm_consensus.agreement.skipping import note_skipped
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.find import load
@@ -136,8 +137,10 @@ def locks_of(log: SharedLog, scenario: Scenario, where: str | Path) -> Locks:
     saved = log.saved[robot]
     # with several logs, locks are queues next to the dock queues, under their display names
     docks, locks = _Watched(config.counts), _Watched(dict.fromkeys(names, 1), LOCK)
-    sessions = Sessions(Machines(log.layout.reached(robot, {PERMITS: docks, LOCKS: locks})))
+    machines = Machines(log.layout.reached(robot, {PERMITS: docks, LOCKS: locks}))
+    sessions = Sessions(machines)
     sessions.restore(saved.snapshot.state)
+    note_skipped(machines, saved.entries[: max(committed - saved.snapshot.index, 0)], saved.snapshot.index + 1)
     for each in (docks, locks):
         each.look(0, "")
     for index, entry in enumerate(saved.entries, start=saved.snapshot.index + 1):

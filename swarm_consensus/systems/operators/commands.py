@@ -142,7 +142,7 @@ class BroughtWithFleet(Brought, array_like=True, frozen=True):
     fleet: FleetLimits | None = None
 
 
-class Objection(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+class Objection(msgspec.Struct, array_like=True, frozen=True):
     """Why the proposing robot finds an order impossible (`feasibility`, `world_objections`).
 
     The log stores the reason instead of deriving it. Every robot therefore rules alike whatever its map shows, also

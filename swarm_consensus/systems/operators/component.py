@@ -100,6 +100,7 @@ class OperatorsComponent(SystemComponent, SiteFollower):
 
     def follow_site(self, settings: OperatorConfig, robot: RobotContext, is_new_map: bool) -> None:
         """Replicas may have different sites, so the robot that proposes an order checks it against its own."""
+        self._config = settings
         self.desk.world_objections = WorldObjections(robot.config, settings.goals, settings.sites, settings.behaviour)
 
     def open_journal(self) -> None:
@@ -188,6 +189,14 @@ class OperatorsComponent(SystemComponent, SiteFollower):
         entry = territories.table.latest.get(names.index(release.robot)) if release.robot in names else None
         if entry is not None and entry.tick <= tick:
             territories.revoke(entry.robot, release.claim)
+
+    def reason_to_hold(self) -> str | None:
+        """An order that the log has skipped may have been a restraint, so it counts as a halt of all robots."""
+        skipped = self._log.log_node.last_skipped(COMMANDS)
+        motion = self.desk.standing.get("motion") if skipped else None
+        if not skipped or (motion is not None and motion.index > skipped):
+            return None
+        return f"the log has skipped the order in entry {skipped}: check the orders in force, and resume"
 
     def intent(self) -> Intent | None:
         return self._goal.intent()

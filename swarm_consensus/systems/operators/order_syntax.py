@@ -120,7 +120,7 @@ class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
         return f"{action}{' ' * bool(self.zone)}{self.zone}{' for ' * bool(self.robots)}{', '.join(self.robots)}"
 
 
-class FleetLimits(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True):
+class FleetLimits(msgspec.Struct, array_like=True, frozen=True):
     """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
 
     count: Annotated[int, Meta(ge=0, le=256)]  # robots in the roster

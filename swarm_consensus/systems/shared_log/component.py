@@ -102,6 +102,7 @@ class LogComponent(SystemComponent):
         self._relay = relay_of(robot, orders.mesh)
         self._robot = robot
         self.devices = Devices(config.trust)  # authenticates the devices that act on entries of the log
+        self._reported: Exception | None = None  # the last error of an entry
         self._tick = 0
 
     def register(self, name: str, machine: Machine) -> None:
@@ -131,6 +132,10 @@ class LogComponent(SystemComponent):
         for machine in self._guarded:
             if machine.fault:
                 raise PluginError(machine.fault)
+        if self.log_node.failed:
+            raise PluginError(
+                f"cannot apply entry {self.log_node.failed} of the log: waiting for the voters to skip it"
+            )
         return None
 
     def complete(self) -> None:
@@ -177,6 +182,9 @@ class LogComponent(SystemComponent):
         if self.reader is not None:
             self.log_node.want(*self.reader.wanted(self._tick))
         self.log_node.act()
+        if (error := self.log_node.entry_error) is not None and error is not self._reported:
+            self._reported = error
+            self._robot.components.errors.drop("an entry of the log", error)
         if self.log_node.anew:
             for restart in self.anew:
                 restart()

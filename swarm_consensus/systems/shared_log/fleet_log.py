@@ -166,7 +166,7 @@ class FleetLog(LogNode):
         self._send_offer(offer, period)
         offers = {robot: each for robot, (each, when) in self._offers.items() if tick - when < _FRESH * period}
         self._waits = self._advice(offers)
-        if recovery.must_recover(own, offers, self._fleet):
+        if not self.failed and recovery.must_recover(own, offers, self._fleet):
             start = recovery.generation_start(own, tick // self._rate, offer.generation)
             self._machines.reveal()
             recovery.recover(replica.node, replica.sessions, self._state_machines, start)

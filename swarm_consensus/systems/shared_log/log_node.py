@@ -16,7 +16,7 @@ import msgspec
 import numpy as np
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.host import LogClient, LogHost
+from swarm_consensus.agreement.host import LogClient, LogHost, retry_ticks
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.machines import LOCKS, REPORTS, Report, Reports, pack, pack_report
@@ -34,6 +34,7 @@ from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Command, Machine, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
+from swarm_consensus.agreement.skipping import SkippingReplica
 from swarm_consensus.errors import try_decode
 from swarm_consensus.network.mesh_settings import MeshSettings
 from swarm_consensus.robot.failures import described
@@ -95,6 +96,8 @@ class LogNode(LogHost):
     edits of the roster. The node adds the state machines for reports and locks to `machines`. The other arguments
     and the errors are as for `LogHost`.
     """
+
+    named_replica = SkippingReplica
 
     def __init__(
         self,
@@ -181,8 +184,9 @@ class LogNode(LogHost):
     def act(self) -> None:
         """Step the replica, and send its messages. While its disk is far behind, it pauses and messages are lost.
 
-        After any other error than that of its disk, it stops for good and passes the error on: the state machines may
-        differ from those of other replicas, and no snapshot must replace the stored entries.
+        After an error that is neither its disk's nor that of an entry which may yet be skipped, it stops for good and
+        passes the error on: the state machines may differ from those of other replicas, and no snapshot must replace
+        the stored entries.
         """
         replica, received = self._replica, self._received
         self.reads = []
@@ -215,12 +219,26 @@ class LogNode(LogHost):
         return "" if self._replica is None or self._replica.stopped is None else str(self._replica.stopped)
 
     @property
+    def failed(self) -> int:
+        """The index of the entry that this replica cannot apply and has not skipped, or 0."""
+        return self._replica.failed if isinstance(self._replica, SkippingReplica) else 0
+
+    @property
+    def entry_error(self) -> Exception | None:
+        """The exception of the last entry that has failed, or None."""
+        return self._replica.error if isinstance(self._replica, SkippingReplica) else None
+
+    def last_skipped(self, machine: str) -> int:
+        """Return the index of the last entry for a state machine that the log has skipped, or 0."""
+        return self._machines.skipped.get(machine, 0)
+
+    @property
     def recent_leader(self) -> int | None:
         """The leader, if this replica is running and has heard it within an election timeout."""
         replica = self._replica
-        if replica is None or replica.stopped or replica.is_congested() or not replica.node.trusts_leader():
+        if replica is None or replica.stopped or self.failed or replica.is_congested():
             return None
-        return replica.node.state.leader
+        return replica.node.state.leader if replica.node.trusts_leader() else None
 
     def want(self, commands: Iterable[bytes], read: int | None) -> None:
         """Queue this tick's commands, and a read with a token that was never used before."""
@@ -264,6 +282,9 @@ class LogNode(LogHost):
 
     def _propose(self, replica: Replica) -> None:
         """Propose this robot's report and commands, then any change of voters, then its read."""
+        if isinstance(replica, SkippingReplica) and replica.failed:
+            replica.testify(retry_ticks(self._settings))
+            return
         every = self._config.report
         if every and (self._tick + self._own) % every == 0 and not self._requests:
             self._requests.ask(pack(REPORTS, pack_report(Report(self._own, self._tick))))

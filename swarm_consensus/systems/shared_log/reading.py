@@ -23,6 +23,7 @@ from swarm_consensus.agreement.raft.membership import Members, config_of
 from swarm_consensus.agreement.raft.messages import COMMAND, MEMBERS, Config, Entry, Saved
 from swarm_consensus.agreement.renumbering import NOBODY
 from swarm_consensus.agreement.sessions import Command, Machine, Open, Sessions
+from swarm_consensus.agreement.skipping import note_skipped, read_failure
 from swarm_consensus.errors import InputError, nearest, try_decode
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.registry import SHIPPED, shipped
@@ -100,11 +101,15 @@ class SharedLog:
         """Bring state machines, by name, from their initial state to that of the last committed entry."""
         # the most up-to-date log, by Raft's election rule, has all committed entries
         robot = max(self.saved, key=lambda name: (_last_term(self.saved[name]), self.last(name)))
-        sessions, saved = Sessions(Machines(self.layout.reached(robot, machines))), self.saved[robot]
+        reached, saved = Machines(self.layout.reached(robot, machines)), self.saved[robot]
+        sessions, first, committed = Sessions(reached), saved.snapshot.index + 1, []
         sessions.restore(saved.snapshot.state)
-        for index, entry in enumerate(saved.entries, saved.snapshot.index + 1):
+        for index, entry in enumerate(saved.entries, first):
             if not self.is_committed(index, [other for other in self.saved if self.entry(other, index) == entry]):
                 break
+            committed.append(entry)
+        note_skipped(reached, committed, first)
+        for index, entry in enumerate(committed, first):
             if entry.kind == COMMAND:
                 sessions.apply(index, entry.data)
 
@@ -217,6 +222,13 @@ def entries_table(log: SharedLog, robot: str | None = None) -> Table:
     return shown
 
 
+def _describe_failure(data: bytes, names: Sequence[str]) -> str:
+    if (failure := read_failure(data)) is None:
+        return ""
+    witnesses = ", ".join([name_of(names, robot) for robot in failure.witnesses])
+    return f"{witnesses} cannot apply entry {failure.index}{', so all skip it' * failure.is_decisive}"
+
+
 def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) -> str:
     """Describe an entry."""
     if entry.kind == MEMBERS:
@@ -227,7 +239,7 @@ def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = 
         return f"roster{', continued:' if part.first else ''} {', '.join(part.names)}"
     request = try_decode(_request_decoder, entry.data)
     if request is None:
-        return f"{len(entry.data)} bytes, not a valid command"
+        return _describe_failure(entry.data, names) or f"{len(entry.data)} bytes, not a valid command"
     if isinstance(request, Open):
         return f"{name_of(names, request.nonce % 256)} opens a session"
     found = unpack(request.data)

@@ -69,9 +69,10 @@ class Archive:
         """Return a record; b'' for a hole."""
         return self._records(number // self._span)[number % self._span] if self.oldest <= number < self.end else b""
 
-    def put(self, number: int, record: bytes) -> None:
-        """Store a record that is missing or was given up."""
-        if self.oldest <= number < self.end and self.get(number) in (b"", LOST):
+    def put(self, number: int, record: bytes, replaces: bool = False) -> None:
+        """Store a record that is missing or was given up. One that `replaces` also corrects that of a skipped entry."""
+        known = self.get(number)
+        if self.oldest <= number < self.end and (known in (b"", LOST) or (replaces and known != record)):
             self._open[number // self._span][number % self._span] = record
             self._changed.add(number // self._span)
 

@@ -81,12 +81,12 @@ class TaskHistory:
 
     def _record_event(self, event: StoredEvent) -> None:
         self._follow()
-        self.events.put(self._board.events - 1, msgspec.msgpack.encode(event))
+        self.events.put(self._board.events - 1, msgspec.msgpack.encode(event), replaces=True)
 
     def _record_ending(self, entry: OpenTask, ending: Ending) -> None:
         self._follow()
         record = _key(entry.task.name) + _content(entry) + bytes([_ENDINGS.index(ending)])
-        self.endings.put(self._board.ended - 1, record)
+        self.endings.put(self._board.ended - 1, record, replaces=True)
 
     def flush(self) -> None:
         self._follow()
