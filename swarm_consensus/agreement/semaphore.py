@@ -240,15 +240,21 @@ class Semaphores:
 
     def snapshot(self) -> bytes:
         """Serialise the grants and queues, and those permit counts that are not configuration."""
-        queues = {name: (place.grants, place.waiting) for name, place in self.places.items()}
+        used = {name: place for name, place in self.places.items() if not self._is_only_configured(name)}
+        queues = {name: (place.grants, place.waiting) for name, place in used.items()}
         stated = [dict(sorted(self._stated.items()))] if self._stated else []
         return _encoder.encode((self._last_token, queues, *stated))
+
+    def _is_only_configured(self, name: str) -> bool:
+        """Return whether a resource is known only from this robot's site, which other replicas need not have."""
+        place = self.places[name]
+        return self._is_stated and name not in self._stated and not place.grants and not place.waiting
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot, dropping the grants of slots that are no longer configured."""
         stored = _state_decoder.decode(state)
         self._last_token = stored.last_token
-        for name in self._stated.keys() - stored.places.keys():
+        for name in (self.places if self._is_stated else self._stated).keys() - stored.places.keys():
             self.empty(name, 0)
         self._stated = stored.stated
         for name, (grants, waiting) in stored.places.items():

@@ -15,7 +15,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.evaluation.breaches import Breach, BreachLog
-from swarm_consensus.evaluation.judge import Judge, Tell, holds_territory
+from swarm_consensus.evaluation.judge import SiteRulesJudge, Tell, holds_territory
 from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
 from swarm_consensus.robot.messages import LifeState, Status
@@ -41,7 +41,7 @@ _BATCH = 100  # ticks that are checked in one array operation
 _UNKNOWN = np.full(3, np.nan)  # exceeds no bound
 
 
-class AssumptionJudge(Judge):
+class AssumptionJudge(SiteRulesJudge):
     """Finds breaches, which explain a failed verdict but do not fail it. `tell` receives each robot's first of A1."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
@@ -171,6 +171,9 @@ class AssumptionJudge(Judge):
             if status is not None and error[tick, robot, axis] > bound:
                 what = f"{'vertical' if axis else 'horizontal'} position error in m"
                 self._note(records[tick].time, "A6", robot, what, error[tick, robot, axis], bound)
+
+    def follow_site(self, world: Scenario, version: int) -> None:
+        self._parking = shapely.union_all([shapely.Polygon(corners) for corners in world.parking_m])
 
     def _check_lost(self, record: TickRecord, velocity: Array) -> None:
         """A4: a robot that moves must be able to rely on where it last received a lost one, which may only land."""

@@ -129,10 +129,11 @@ class Parts:
         shield.follow_site()
         self.radio.world.follow_site()
         if is_new_map:
+            self.neighbours.follow_site()
             self.geofence.follow_site()
             self.planner.follow_site()
             self.guidance.mission.reconfigure()
-        self._shared = replace(self._shared, zones=shield.zones)
+        object.__setattr__(self._shared, "zones", shield.zones)  # all components hold this object
         self.systems.follow_site(following.systems, self._shared, is_new_map)
 
     def _grow(self) -> None:

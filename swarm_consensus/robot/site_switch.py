@@ -20,7 +20,7 @@ from swarm_consensus.safety.obstacles import Prism, convex_pieces
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.site_change import SiteChange
 
-MAP_FIELDS: Final = ("obstacles", "walls", "fence", "parking")
+MAP_FIELDS: Final = ("obstacles", "walls", "fence", "parking", "blocking")
 _SITE_FIELDS: Final = (*MAP_FIELDS, "zones", "corridors", "teammates", "joint", "fingerprint")
 _SLIVER: Final = 1e-6  # m^2
 
@@ -85,6 +85,9 @@ class SiteSwitch:
         for name in _SITE_FIELDS:
             object.__setattr__(config, name, getattr(following, name))
         object.__setattr__(config, "places", places)
+        parts = [each.part for each in following.systems]
+        others = [each for each in config.systems if each.part not in parts]
+        object.__setattr__(config, "systems", (*others, *following.systems))
         object.__setattr__(config, "site_revision", config.site_revision + 1)
         self.obeyed = following
         self.change = None
@@ -109,6 +112,14 @@ def joint_config(old: AgentConfig, new: AgentConfig) -> AgentConfig:
 def has_same_floor(one: AgentConfig, other: AgentConfig) -> bool:
     """Return whether two sites have the same walls, geofence and approach corridors."""
     return _map_of(one)[:3] == _map_of(other)[:3] and set(one.corridors) == set(other.corridors)
+
+
+def opens_parking(old: AgentConfig, new: AgentConfig) -> bool:
+    """Return whether a point is in a parking area of the `old` site, but in none of the `new` one."""
+    if set(map(_key, old.parking)) <= set(map(_key, new.parking)):
+        return False
+    was, stays = [shapely.union_all([shapely.Polygon(area.polygon) for area in each.parking]) for each in (old, new)]
+    return bool(was.difference(stays).area > _SLIVER)
 
 
 def _both(old: tuple[Prism, ...], new: tuple[Prism, ...]) -> tuple[Prism, ...]:

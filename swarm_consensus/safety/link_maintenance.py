@@ -25,7 +25,7 @@ class LinkMaintenance:
         self.enabled: bool = config.redundancy > 0  # False: the world file allows the swarm to disconnect
         max_length = longest if self.enabled else np.zeros(len(self._names))  # 0: no link is ever formed
         start = config.start_links if self.enabled else ()
-        walls = LinkObstruction(config.blocking, wall_margin)
+        walls = LinkObstruction(config.blocking if self.enabled else (), wall_margin)
         idle = 0.0 if config.senses_walls else IDLE  # among unmapped walls, even a short link holds its robots back
         self.topology = TopologyControl(config.index, max_length, config.max_age, config.redundancy, start, walls, idle)
         self.wall_margin = wall_margin  # m

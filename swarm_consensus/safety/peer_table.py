@@ -81,6 +81,10 @@ class PeerTable:
         """Set the tick at which the robot was switched on."""
         self.liveness.switch_on(tick)
 
+    def follow_site(self) -> None:
+        """Take over the walls that block the radio. They change only in a fleet that maintains no links."""
+        self.walls = _sight(self._config, self) if self._config.blocking else None
+
     def grow(self) -> None:
         """Append the last robot of the roster."""
         peer = self._config.roster[-1]

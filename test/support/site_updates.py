@@ -7,6 +7,7 @@ from typing import Any
 from two_halls import halls, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.systems.site_updates.simulated import SiteUpdate
 from swarm_consensus.systems.site_updates.status import SiteStatus
 
@@ -43,6 +44,18 @@ def settle(sim: Simulation, update: SiteUpdate) -> None:
     until(sim, lambda _: update.state in ("in_force", "refused"))
     assert update.state == "in_force", update.why
     until(sim, lambda _: set(versions(sim)) <= {update.version, None})
+
+
+def restart_with_folder(sim, robots, world, **how):
+    """Restart robots with the folder of another world."""
+    loop, other = sim._loop, Simulation(world).scenario
+    for robot in robots:
+        sim._engine.switch_off(robot)
+    sim.step()
+    loop._configs, loop._rejoin_configs = [agent_configs(other, sim._engine.robots, rejoin=True)] * 2
+    for robot in robots:
+        sim._engine.switch_on(robot, **how)
+    sim.step()
 
 
 def assert_held(sim: Simulation) -> None:

@@ -11,7 +11,7 @@ class SiteFollower:
     def follow_site(self, settings: Any, robot: Any, is_new_map: bool) -> None:
         """Take over the site that ``robot.config`` has now.
 
-        `settings` are the system's for that site, and `robot` is a new `RobotContext`. `is_new_map`: walls, the
+        `settings` are the system's for that site, and `robot` is its `RobotContext`. `is_new_map`: walls, the
         geofence, parking areas or zones have changed, and the planner has new paths.
         """
         raise NotImplementedError

@@ -25,6 +25,7 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.topology_control import FORM
 from swarm_consensus.systems.relays.placement import Placement, RadioWalls
 from swarm_consensus.utilities.arrays import Array
@@ -48,7 +49,7 @@ class RelayComponent(SystemComponent):
         self._relays = relays
         self._robot = robot
         self._base = robot.config.task.base
-        self._walls = RadioWalls(robot.config.blocking, GRAZE * robot.clearance)
+        self._walls = PerSite(robot.config, lambda: RadioWalls(robot.config.blocking, GRAZE * robot.clearance))
         self._failed: set[int] = set()  # lost although they were in range; other lost robots may only be cut off
         self._is_cut_off = False  # from the base
         self._mended = 0  # tick at which that ends
@@ -93,7 +94,7 @@ class RelayComponent(SystemComponent):
         self._failed &= {*lost}
         for robot in {*lost} - self._failed:
             within = link if robot in self._relays else SILENT * link
-            if self._walls.reaches(np.array([places[each] for each in living]), places[robot], within).any():
+            if self._walls().reaches(np.array([places[each] for each in living]), places[robot], within).any():
                 self._failed.add(robot)
         return [robot for robot in lost if robot not in self._failed]
 
@@ -132,7 +133,7 @@ class RelayComponent(SystemComponent):
         closed = [(place, float(radii[robot])) for robot, place in lost.items()]
         apart = 2.0 * float(table.separation.max())
         altitude = task.altitude or table.here.z
-        return Placement(getattr(guidance, "known", guidance), self._walls, apart, altitude, closed)
+        return Placement(getattr(guidance, "known", guidance), self._walls(), apart, altitude, closed)
 
     def intent(self) -> Intent | None:
         """A robot that the world file does not name as a relay helps out only if no operator has sent it elsewhere."""

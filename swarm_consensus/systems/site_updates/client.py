@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from swarm_consensus.agreement.host import LogClient
-from swarm_consensus.systems.site_updates.machine import AnnounceSite, Command, read_command
+from swarm_consensus.systems.site_updates.machine import AnnounceSite, Command, ProposeFolder, read_command
 
 _IN_FLIGHT: Final = 4  # commands; excuses for many robots must not fill the queue
 
@@ -19,6 +19,11 @@ class SiteClient(LogClient):
     def __init__(self, on_refusal: Callable[[AnnounceSite, str], None]) -> None:
         self._on_refusal = on_refusal
         self._in_flight: dict[object, bytes] = {}  # by subject
+
+    @property
+    def is_proposing(self) -> bool:
+        """Whether the result of a `ProposeFolder` is outstanding."""
+        return any(isinstance(read_command(data), ProposeFolder) for data in self._in_flight.values())
 
     def send(self, command: Command) -> None:
         subject = command.manifest if isinstance(command, AnnounceSite) else msgspec.msgpack.encode(command)

@@ -8,8 +8,10 @@ from typing import Any, Final
 
 from msgspec import Raw
 
+from swarm_consensus.agreement.machines import PERMITS
+from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.network import kinds
-from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.network.frame import Message, Note, pack_ids
 from swarm_consensus.network.gossip import FileChunk, FileOffer, unpack
 from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
@@ -17,10 +19,11 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.shared_log.fleet_log import dismissed
 from swarm_consensus.systems.site_updates.authority import unauthorised
 from swarm_consensus.systems.site_updates.client import SiteClient
 from swarm_consensus.systems.site_updates.exchange import STATION, TOPIC, SiteExchange
-from swarm_consensus.systems.site_updates.excuses import excusable
+from swarm_consensus.systems.site_updates.excuses import excusable, may_be_parked
 from swarm_consensus.systems.site_updates.follower import SiteFollowing
 from swarm_consensus.systems.site_updates.library import FolderWorld, SiteLibrary
 from swarm_consensus.systems.site_updates.machine import (
@@ -28,6 +31,7 @@ from swarm_consensus.systems.site_updates.machine import (
     AdoptSite,
     AnnounceSite,
     FolderSite,
+    ProposeFolder,
     SiteMachine,
     StageDone,
     UpdateStage,
@@ -60,6 +64,7 @@ class SiteUpdatesComponent(SystemComponent):
         self._commands = None if operators is None else operators.desk.machine
         self.machine = log.machines[SITE] = SiteMachine(self._unauthorised, self._write_journal)
         self._zones = zone_machine(log, config.zones)
+        log.machines.setdefault(PERMITS, Semaphores({}, stated=True))  # other folders may have the first dock
         self._library = SiteLibrary(world, config)
         self._store = SiteStore(robot.disk, round(_AGAIN_S * config.rate))
         self._following = SiteFollowing(config.index, self.machine, self._library, self._store, robot.site)
@@ -74,6 +79,7 @@ class SiteUpdatesComponent(SystemComponent):
         self._waits_until = 0  # tick; it stands for the log's answer, so that it stays in coverage
         self._joined_during: Manifest | None = None  # an update whose excuse for this robot may be on its way
         self._was_outdated = self._is_active
+        self._parked: list[int] = []  # robots that may stand in a parking area which the update under way opens
         self._tick = 0
         log.attach(SITE, self._client)
         log.anew.append(self._begin_anew)
@@ -139,14 +145,18 @@ class SiteUpdatesComponent(SystemComponent):
             return
         self._fetch()
         following.update(self._tick)
-        if state.current is not None or not following.follows_log:
+        may_lack_parking = self._robot.config.anywhere and not following.has_read_log  # an area added while it was off
+        if (state.current is not None or not following.follows_log) and not may_lack_parking:
             self._switch.world.is_site_known = True
         self._was_outdated = self._was_outdated or following.is_outdated()
+        self._parked = self._may_be_parked()
         if following.follows_log:
             self._announce()
             self._report()
-        if following.has_read_log:
+        if following.has_read_log and state.current is None:
             self._compare_folders()
+        elif following.has_read_log:
+            self._propose_folder()
         self.priority = Priority.TURNS if self._exchange.outbox.is_crowded_out else Priority.REST
 
     @property
@@ -184,32 +194,51 @@ class SiteUpdatesComponent(SystemComponent):
             if self._exchange.data(manifest) is None or manifest in self._unusable:
                 continue
             if self.machine.state.current is not None:
-                self._client.send(AnnounceSite(manifest, len(self._robot.config.roster), self._tick))
+                self._client.send(AnnounceSite(manifest, len(self._robot.config.roster), self._tick, forgets=False))
             elif not self._has_heard_other_site:
-                self._adopt_folder()
+                self._client.send(AdoptSite(self._folder_version(), len(self._robot.config.roster)))
 
     @property
     def _has_heard_other_site(self) -> bool:
         heard = self._switch.world.other_site
         return heard >= 0 and abs(self._tick - heard) < _OFFERS_S * self._robot.config.rate
 
-    def _adopt_folder(self) -> None:
+    def _folder_version(self) -> Manifest:
+        """Return the next version with the site of the folder."""
         state, config, folder = self.machine.state, self._robot.config, self._library.folder
         before = folder if state.current is None else digest_of(state.current)
         succession = Succession(before, folder, swarm_mark(b"" if config.trust is None else config.trust.swarm))
-        manifest = signed_version(state.newest + 1, succession, self._library.data(folder) or b"")
-        self._client.send(AdoptSite(manifest, len(config.roster)))
+        return signed_version(state.newest + 1, succession, self._library.data(folder) or b"")
 
     def _compare_folders(self) -> None:
-        """Tell the log of a folder that it does not know, and propose one that a quorum has."""
+        """If folders differ, make the site that a quorum has the first version."""
         state, own, folder = self.machine.state, self._robot.config.index, self._library.folder
-        is_news = not self.machine.knows(folder)
-        is_asked = state.current is not None or bool(state.folders) or self._has_heard_other_site
-        if state.folders.get(own, b"" if is_news and is_asked else folder) != folder:
+        if (state.folders or self._has_heard_other_site) and state.folders.get(own) != folder:
             self._client.send(FolderSite(own, folder))
         alike = sum([1 << robot for robot, digest in state.folders.items() if digest == folder])
-        if is_news and alike and self._robot.fleet.is_quorum(alike):
-            self._adopt_folder()
+        if alike and self._robot.fleet.is_quorum(alike):
+            self._client.send(AdoptSite(self._folder_version(), len(self._robot.config.roster)))
+
+    def _propose_folder(self) -> None:
+        """Propose a site that the log does not know, once. A known one replaces the proposal of an earlier folder."""
+        config, folder = self._robot.config, self._library.folder
+        proposed = self.machine.state.proposed.get(config.index)
+        is_due = not self.machine.knows(folder) if proposed is None else proposed != folder
+        if is_due and not self._client.is_proposing:
+            away = pack_ids(dismissed(self._robot.fleet))
+            self._client.send(ProposeFolder(config.index, self._folder_version(), len(config.roster), away))
+
+    def _may_be_parked(self) -> list[int]:
+        if self.machine.state.coming is None:
+            return []
+        old, new = [self._library.config(digest_of(each)) for each in self._logged]
+        return may_be_parked(self._robot, self._switch.shield.peers.lease, self._tick, old, new)
+
+    def _complete_stage(self, number: int, robot: int) -> None:
+        """Any entry of the joint stage may be its last, so none is sent while that would expose a parked robot."""
+        stage = self.machine.state.stage
+        if not self._parked or (stage is UpdateStage.FETCH and robot not in self._parked):
+            self._client.send(StageDone(number, stage, robot))
 
     def _report(self) -> None:
         """A robot that lacks the version in force stands, and so obeys any."""
@@ -219,7 +248,7 @@ class SiteUpdatesComponent(SystemComponent):
         meets_both = following.obeys_both and following.is_slow_enough
         obeys = state.stage is UpdateStage.FETCH or meets_both or self._lacks_site
         if obeys and following.is_stored:
-            self._client.send(StageDone(state.coming.number, state.stage, own))
+            self._complete_stage(state.coming.number, own)
 
     @property
     def _lacks_site(self) -> bool:
@@ -260,7 +289,7 @@ class SiteUpdatesComponent(SystemComponent):
         if old is not None and new is not None:
             excused = excusable(self._robot, context.neighbours, context.tick, (old, new), self._zones)
             for robot in sorted(excused.intersection(state.missing)):
-                self._client.send(StageDone(state.coming.number, state.stage, robot))
+                self._complete_stage(state.coming.number, robot)
 
     def reason_to_hold(self) -> str | None:
         if self._tick < self._waits_until and not self._following.has_read_log:
@@ -297,6 +326,9 @@ class SiteUpdatesComponent(SystemComponent):
         current, folder = self.machine.state.current, self._library.folder
         if fault := self._store.fault or next(iter(self._unusable.values()), ""):
             return fault
+        if self._parked:
+            parked = ", ".join([self._robot.config.names[robot] for robot in self._parked[:3]])
+            return f"the update opens a parking area in which {parked} may stand: switch on, or run 'swarm fleet away'"
         if self._was_outdated and current is not None and digest_of(current) != folder and self._following.follows_log:
             return f"its folder has another site than the fleet, so it takes version {current.number} from the log"
         return ""

@@ -4,7 +4,8 @@ An update passes two stages, each of which ends when every robot has reported or
 store it. In ``JOINT`` they obey both versions, as Raft's members obey two configurations during a change. The
 entry that ends that stage puts it in force. A later update replaces one that is under way.
 
-A log records no version until the first update, or until robots find that their folders differ.
+A log records no version until the first update, or until robots find that their folders differ. From then on, a
+folder is judged once, by the entry in which it is first proposed.
 """
 
 from __future__ import annotations
@@ -19,12 +20,13 @@ from msgspec import Meta
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import try_decode
-from swarm_consensus.network.frame import ROBOTS
+from swarm_consensus.network.frame import ROBOTS, unpack_ids
 from swarm_consensus.network.manifest import Manifest
 from swarm_consensus.systems.site_updates.versions import digest_of, succession_of
 
 SITE: Final = "site"  # the name of the machine in the log
-_REMEMBERED: Final = 64  # signed versions, whose folders are known to be out of date
+MOST_KNOWN: Final = 4096  # sites that the log remembers; with that many, it takes no further one from folders
+_KNOWN_TO_0_6: Final = 64  # signed sites that the entries of 0.6.0 leave in the state
 Digest: TypeAlias = Annotated[bytes, Meta(max_length=8)]
 RosterSize: TypeAlias = Annotated[int, Meta(ge=1, le=ROBOTS)]
 
@@ -40,17 +42,18 @@ class AnnounceSite(msgspec.Struct, array_like=True, frozen=True, tag=0):
     manifest: Manifest
     count: RosterSize
     tick: Count
+    forgets: bool = True  # as in 0.6.0, whose entries must keep their effect
 
 
 class AdoptSite(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """The site in the folders of a quorum. It is the first version if there is none, and else an update."""
+    """The site in the folders of a quorum, as the first version. In entries of 0.6.0 it may be a later one."""
 
     manifest: Manifest
     count: RosterSize
 
 
 class FolderSite(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """Says which site a robot's folder has."""
+    """Says which site a robot's folder has, while the log has no version."""
 
     robot: Member
     digest: Digest
@@ -64,7 +67,16 @@ class StageDone(msgspec.Struct, array_like=True, frozen=True, tag=3):
     robot: Member
 
 
-Command: TypeAlias = AnnounceSite | AdoptSite | FolderSite | StageDone
+class ProposeFolder(msgspec.Struct, array_like=True, frozen=True, tag=4):
+    """Proposes the site of a robot's folder as the next version, for a roster of `count` members."""
+
+    robot: Member
+    manifest: Manifest
+    count: RosterSize
+    dismissed: Annotated[bytes, Meta(max_length=ROBOTS // 8)]  # bitmap of those that are away or retired
+
+
+Command: TypeAlias = AnnounceSite | AdoptSite | FolderSite | StageDone | ProposeFolder
 
 
 class SiteState(msgspec.Struct, array_like=True):
@@ -74,9 +86,11 @@ class SiteState(msgspec.Struct, array_like=True):
     members: tuple[int, ...] = ()  # of that update
     missing: tuple[int, ...] = ()  # those that have not completed the stage
     newest: int = 0  # the highest number so far
-    folders: dict[int, bytes] = {}  # by robot, since the last adoption
-    adopted: bytes = b""
-    signed: tuple[bytes, ...] = ()
+    folders: dict[int, bytes] = {}  # by robot, from `FolderSite`
+    adopted: bytes = b""  # the site of the last `AdoptSite`
+    known: tuple[bytes, ...] = ()  # the other sites that were ever in an update
+    proposed: dict[int, bytes] = {}  # by robot: the site of its last `ProposeFolder`
+    backers: tuple[int, ...] = ()  # the robots that have proposed theirs since the last update began
 
 
 _command_decoder: Final = msgspec.msgpack.Decoder(Command)
@@ -102,8 +116,8 @@ class SiteMachine:
         self.state = SiteState()
 
     def knows(self, digest: bytes) -> bool:
-        """Return whether a folder with this site has no news for the fleet."""
-        return digest == self.state.adopted or digest in self.state.signed
+        """Return whether this site was ever a version, or in an update."""
+        return digest == self.state.adopted or digest in self.state.known
 
     def objection(self, manifest: Manifest) -> str:
         """Return why an administrator's update would be refused now, or ''."""
@@ -123,6 +137,8 @@ class SiteMachine:
             state.folders[found.robot] = found.digest
         elif isinstance(found, StageDone):
             self._take_report(found)
+        elif isinstance(found, ProposeFolder):
+            return self._take_proposal(found).encode()
         elif found is not None and found.manifest not in (state.current, state.coming):
             return (self._announce(index, found) if isinstance(found, AnnounceSite) else self._adopt(found)).encode()
         return b""
@@ -131,7 +147,10 @@ class SiteMachine:
         state = self.state
         why = "the log has recorded no site yet" if state.current is None else self.objection(announced.manifest)
         if not why:
-            state.signed = (*state.signed, digest_of(announced.manifest))[-_REMEMBERED:]
+            if announced.forgets:
+                state.known = (*state.known, digest_of(announced.manifest))[-_KNOWN_TO_0_6:]
+            else:
+                self._remember(digest_of(announced.manifest))
             self._begin(announced.manifest, announced.count)
             self._on_update(index, announced)
         return why
@@ -149,8 +168,30 @@ class SiteMachine:
             self._begin(manifest, adoption.count)
         return ""
 
+    def _take_proposal(self, proposal: ProposeFolder) -> str:
+        """Begin an update if the proposal completes a majority of the robots that are not away, running or not."""
+        state, digest = self.state, digest_of(proposal.manifest)
+        if why := "the log has recorded no site yet" if state.current is None else self._out_of_turn(proposal.manifest):
+            return why
+        if state.proposed.get(proposal.robot) == digest:
+            return "this folder has proposed its site before"
+        state.proposed[proposal.robot] = digest
+        state.backers = tuple(sorted({*state.backers, proposal.robot}))
+        if self.knows(digest) or len(state.known) >= MOST_KNOWN:
+            return "the site is not known to be new"
+        fleet = set(range(proposal.count)) - unpack_ids(proposal.dismissed)
+        if 2 * sum([state.proposed[robot] == digest for robot in fleet.intersection(state.backers)]) > len(fleet):
+            self._remember(digest)
+            self._begin(proposal.manifest, proposal.count)
+        return ""
+
+    def _remember(self, digest: bytes) -> None:
+        if not self.knows(digest) and len(self.state.known) < MOST_KNOWN:
+            self.state.known += (digest,)
+
     def _begin(self, manifest: Manifest, count: int) -> None:
         state = self.state
+        state.backers = ()
         state.coming = manifest
         state.newest = manifest.number
         state.stage = UpdateStage.FETCH
@@ -172,11 +213,14 @@ class SiteMachine:
 
     def renumber(self, change: Renumbering) -> None:
         state = self.state
-        state.members, state.missing = [
+        state.members, state.missing, state.backers = [
             tuple([new for new in map(change.of, robots) if new is not None])
-            for robots in (state.members, state.missing)
+            for robots in (state.members, state.missing, state.backers)
         ]
-        state.folders = {new: each for old, each in state.folders.items() if (new := change.of(old)) is not None}
+        state.folders, state.proposed = [
+            {new: each for old, each in digests.items() if (new := change.of(old)) is not None}
+            for digests in (state.folders, state.proposed)
+        ]
         self._advance()
 
     def snapshot(self) -> bytes:
@@ -195,6 +239,8 @@ def described(data: bytes) -> str:
             return f"the site of the robots' folders becomes version {manifest.number}"
         case FolderSite(robot, digest):
             return f"the folder of robot {robot} has the site {digest.hex()}"
+        case ProposeFolder(robot, manifest):
+            return f"the folder of robot {robot} proposes the site {digest_of(manifest).hex()}"
         case StageDone(number, stage, robot):
             return f"version {number} of the site no longer waits for robot {robot} in the stage {stage.name.lower()}"
     return ""

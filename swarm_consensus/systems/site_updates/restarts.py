@@ -17,3 +17,5 @@ def needs_restart(before: Scenario, after: Scenario) -> Iterator[str]:
     walls = [[wall for wall in each.obstacles if wall.known and not wall.keep_out] for each in (before, after)]
     if keeps_sight and walls[0] != walls[1]:
         yield "it changes walls past which links keep line of sight (radio.walls: block), and may cut a link"
+    elif before.radio.walls == "block" and bool(walls[0]) != bool(walls[1]):
+        yield "it adds the first wall that blocks the radio or removes the last, which changes the robots' clearances"

@@ -7,7 +7,18 @@ import pytest
 import shapely
 from msgspec.structs import replace
 from scanning_fleet import scanning
-from site_updates import PACKING, SHELF, assert_held, delivery, depot, report, settle, started, versions
+from site_updates import (
+    PACKING,
+    SHELF,
+    assert_held,
+    delivery,
+    depot,
+    report,
+    restart_with_folder,
+    settle,
+    started,
+    versions,
+)
 from two_halls import OPERATED, box, halls, until
 
 from swarm_consensus import InputError, Simulation
@@ -17,7 +28,6 @@ from swarm_consensus.network.kinds import SITE
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.disk import SITE_FILE
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.site_updates import simulated
@@ -28,18 +38,6 @@ WALL = {"obstacles": [{"polygon_m": box(2, -1, 3, 1)}]}
 
 def packing_of(sim, robot):
     return sim._loop.agents[robot].config.places["packing"].position[:2].tolist()
-
-
-def restart_with_folder(sim, robots, world, **how):
-    """Restart robots with the folder of another world."""
-    loop, other = sim._loop, Simulation(world).scenario
-    for robot in robots:
-        sim._engine.switch_off(robot)
-    sim.step()
-    loop._configs, loop._rejoin_configs = [agent_configs(other, sim._engine.robots, rejoin=True)] * 2
-    for robot in robots:
-        sim._engine.switch_on(robot, **how)
-    sim.step()
 
 
 def test_a_robot_that_was_off_for_two_updates_catches_up_with_its_old_folder_and_says_so():

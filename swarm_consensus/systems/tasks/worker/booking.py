@@ -18,19 +18,19 @@ class Booking:
         self._own = own
         self._board = board
         self.site = site
-        self._radios = site.radios
         self._stops: tuple[TaskStop, ...] = ()
         self._ends_unheard = False  # with those stops
 
     def is_wanted(self, context: TickContext, execution: Execution) -> bool:
-        if self._radios is None or execution.blocked or execution.has_failed or execution.failure is not None:
+        radios = self.site.radios
+        if radios is None or execution.blocked or execution.has_failed or execution.failure is not None:
             return False
         if execution.is_done:
             return self._own.name in self._board.booked
         if (stops := execution.task.stops[execution.progress :]) != self._stops:
             self._stops = stops
             places = [stop.place()[:2].tolist() for stop in stops]
-            self._ends_unheard = bool(places) and not are_covered(self._radios, places).any()
+            self._ends_unheard = bool(places) and not are_covered(radios, places).any()
         return self._ends_unheard and self._is_work_left(context)
 
     def _is_work_left(self, context: TickContext) -> bool:
