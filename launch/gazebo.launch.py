@@ -1,7 +1,7 @@
 """Launch a world's rovers in Gazebo Harmonic: ``ros2 launch swarm_consensus gazebo.launch.py world:=site.yaml``.
 
 It exports the world into a run folder, and starts Gazebo, a bridge and `robot.launch.py` for each robot. It ends with
-Gazebo or on Ctrl-C. Nothing is recorded or evaluated.
+Gazebo or on Ctrl-C. Nothing is recorded or evaluated, and nothing leaves this computer.
 """
 
 from pathlib import Path
@@ -14,6 +14,7 @@ from launch.actions import (
     IncludeLaunchDescription,
     LogInfo,
     OpaqueFunction,
+    SetEnvironmentVariable,
     Shutdown,
 )
 from launch.events.process import ProcessExited
@@ -23,6 +24,7 @@ from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.ros.environment import simulation_variables
 from swarm_consensus.ros.launching.caller import call
 from swarm_consensus.run.gazebo import transport
 
@@ -58,12 +60,13 @@ def _gazebo(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         program, environment = transport.prefix() / "bin" / "gz", transport.environment()
     except OSError as error:
         raise SwarmError(str(error)) from None
-    out, robots, seal = call("gazebo_world", world=argument("world"), seed=int(argument("seed")), out=argument("out"))
+    out, robots = call("gazebo_world", world=argument("world"), seed=int(argument("seed")), out=argument("out"))
     folder = Path(out)
     world, sdf = str(folder / "world.yaml"), Path(argument("sdf") or folder / "world.sdf").resolve()
     headless = [] if argument("gui") == "true" else ["-s", "--headless-rendering"]
     command = [str(program), "sim", "-r", *headless, str(sdf)]
     actions = [
+        *(SetEnvironmentVariable(name, value) for name, value in simulation_variables().items()),
         LogInfo(msg=f"exported to {folder}"),
         ExecuteProcess(cmd=command, name="gazebo", additional_env=environment, output="screen", on_exit=_ended),
     ]
@@ -78,7 +81,7 @@ def _gazebo(context: LaunchContext) -> list[LaunchDescriptionEntity]:
                 on_exit=_ended,
             )
         )
-    shared = {"scenario": world, "base": "gazebo", "use_sim_time": "true", "seal": seal}
+    shared = {"scenario": world, "base": "gazebo", "use_sim_time": "true", "seal": "simulated"}
     for robot in robots:
         arguments = (shared | {"robot": robot}).items()
         included = IncludeLaunchDescription(PythonLaunchDescriptionSource(str(ROBOT)), launch_arguments=arguments)

@@ -14,6 +14,7 @@ ARGUMENTS = {
     "robot": "simulation only: the robot whose topics carry the requests",
     **DESCRIPTIONS,
 }
+SWITCHES = ("use_sim_time", "on_board")
 
 
 def generate_launch_description() -> LaunchDescription:
@@ -26,13 +27,16 @@ def generate_launch_description() -> LaunchDescription:
                 "seal", default_value="identity", description="authentication: identity, group, none or simulated"
             ),
             DeclareLaunchArgument("use_sim_time", default_value="false", description="use simulated time from /clock"),
+            DeclareLaunchArgument(
+                "on_board", default_value="true", description="false: it also signs the goals of other computers"
+            ),
             *(DeclareLaunchArgument(name, default_value="", description=text) for name, text in ARGUMENTS.items()),
             Node(
                 package="swarm_consensus",
                 executable="ground_station",
                 parameters=[
                     {name: ParameterValue(LaunchConfiguration(name), value_type=str) for name in names},
-                    {"use_sim_time": ParameterValue(LaunchConfiguration("use_sim_time"), value_type=bool)},
+                    {name: ParameterValue(LaunchConfiguration(name), value_type=bool) for name in SWITCHES},
                 ],
                 output="screen",
             ),

@@ -6,17 +6,26 @@ Use it in place of your own launch file, whose arguments it passes on:
 
 Only the nodes in ``publishers`` are remapped. A rule for all nodes would precede their own rules, and so take the
 velocity smoother and the collision monitor out of the chain.
+
+As with on_board.launch.py, no other computer can reach Nav2, whose goals and commands move the robot.
 """
 
 from pathlib import Path
 
 from launch import LaunchContext, LaunchDescription, LaunchDescriptionEntity
-from launch.actions import DeclareLaunchArgument, GroupAction, IncludeLaunchDescription, OpaqueFunction
+from launch.actions import (
+    DeclareLaunchArgument,
+    GroupAction,
+    IncludeLaunchDescription,
+    OpaqueFunction,
+    SetEnvironmentVariable,
+)
 from launch.launch_description_sources import AnyLaunchDescriptionSource
 from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import SetRemap
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.ros.environment import on_board_variables
 
 PUBLISHERS = "collision_monitor,docking_server,following_server"  # those of nav2_bringup; the last is not in Jazzy
 
@@ -34,6 +43,12 @@ def generate_launch_description() -> LaunchDescription:
             DeclareLaunchArgument(
                 "base_topic", default_value="cmd_vel", description="the topic on which they do, before any remapping"
             ),
+            DeclareLaunchArgument(
+                "on_board",
+                default_value="true",
+                choices=["true", "false"],
+                description="false: other computers can reach Nav2, and drive the robot through it",
+            ),
             OpaqueFunction(function=_nav2),
         ]
     )
@@ -48,4 +63,6 @@ def _nav2(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     topics = dict.fromkeys(("cmd_vel", topic))  # the docking server has no parameter for its topic
     nodes = publishers.replace(",", " ").split()
     rules = [SetRemap(f"{node}:{name}", f"/{robot}/cmd_vel_in") for node in nodes for name in topics]
-    return [GroupAction([*rules, IncludeLaunchDescription(AnyLaunchDescriptionSource(str(file)))])]
+    variables = on_board_variables() if LaunchConfiguration("on_board").perform(context) == "true" else {}
+    settings = [SetEnvironmentVariable(name, value) for name, value in variables.items()]
+    return [*settings, GroupAction([*rules, IncludeLaunchDescription(AnyLaunchDescriptionSource(str(file)))])]

@@ -5,6 +5,9 @@ connection:=...`` the driver for a Crazyflie. ``base:=...`` selects the topics o
 ``mocap:=TOPIC`` takes the pose from motion capture instead of the base's odometry.
 ``navigation:=nav2`` lets Nav2 follow the robot's paths and dock; start that with nav2.launch.py.
 
+No other computer can reach the nodes' topics and services, unless ``on_board`` is false. The exception is the node that
+receives the poses of ``mocap``. Without one of our drivers, a deadman stops the vehicle if the robot node fails.
+
 ``ros2 launch`` exits with status 1 if a node failed to start or exited unexpectedly. Other processes of the launch,
 such as the vehicle's driver, keep running until then. The deadman and the robot node exit together, so that systemd can
 restart both.
@@ -25,9 +28,9 @@ from launch_ros.parameter_descriptions import ParameterValue
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.network.link_settings import DESCRIPTIONS
-from swarm_consensus.ros.environment import on_board_variables
+from swarm_consensus.ros.environment import simulation_variables, unannounced_variables
 from swarm_consensus.ros.launching.caller import call
-from swarm_consensus.vehicles.bases import NEEDS_DEADMAN
+from swarm_consensus.vehicles.bases import SIMULATED
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
 from swarm_consensus.vehicles.nav2.option import NAVIGATIONS
 from swarm_consensus.vehicles.scanners import scan_topic
@@ -44,6 +47,7 @@ TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd
 TOPICS |= {name: name for name in map(scan_topic, range(8))}  # as many as a vehicle can have
 TOPICS |= {"tx": "/swarm/air", "rx": "/swarm/air"}
 TOPICS |= {"cmd_vel_manual": "cmd_vel_manual"}  # a joystick, while Nav2 has cmd_vel_in
+TOPICS |= {"amcl_pose": "amcl_pose"}  # the localiser's covariance
 TOPICS |= {"tf": "/tf"}  # also remaps `/tf_static`
 BASES = {  # topics relative to the robot's namespace; config/ has a parameter file for each base
     "ros2_control": {"odom": "diff_drive_controller/odom", "cmd_vel": "diff_drive_controller/cmd_vel"},
@@ -116,7 +120,7 @@ def generate_launch_description() -> LaunchDescription:
                 "on_board",
                 default_value="",
                 choices=["", "true", "false"],
-                description="true: only frames leave this computer, and no ROS topic or service; default with udp",
+                description="false: other computers can reach the ROS topics, and drive the robot without a key",
             ),
             DeclareLaunchArgument(
                 "driver",
@@ -184,14 +188,16 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         return LaunchConfiguration(name).perform(context)
 
     scenario, robot, base = Path(argument("scenario")).resolve(), argument("robot"), argument("base")
-    files = _parameter_files(call("vehicle_kind", scenario=str(scenario), robot=robot), base, argument("params_file"))
     texts = {"scenario": str(scenario), "robot": robot}  # these override params_file
     optional = ("seal", "keys", "scan_frames", "record_folder", "navigation", "nav2_namespace", *DESCRIPTIONS)
     texts |= {name: argument(name) for name in optional if argument(name)}
-    own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
-    own |= {name: argument(name).lower() == "true" for name in SWITCHES if argument(name)}
+    switches = {name: argument(name).lower() == "true" for name in SWITCHES if argument(name)}
+    own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()} | switches
+    params_file = argument("params_file")
+    found = call("robot_settings", scenario=str(scenario), robot=robot, params_file=params_file, given=texts | switches)
+    files = _parameter_files(found["kind"], base, params_file)
+    variables, shared = _reach(found["reach"], base)
     defaults = [{"battery_full": 1.0}] if argument("driver") == "mavlink" else []  # params_file overrides these
-    variables = on_board_variables() if own.get("on_board", argument("link") == "udp") else {}  # for the drivers
     if size := argument("record_mb"):
         if not size.isdecimal():
             raise InputError([f"record_mb:={size}: not a whole number of MB"])
@@ -225,29 +231,42 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
 
     nodes = [node("robot_node", [*defaults, *map(str, files), own])]
     handlers = [RegisterEventHandler(OnShutdown(on_shutdown=raise_failures))]
-    if base in NEEDS_DEADMAN:
-        nodes.append(node("deadman", []))
+    driver = argument("driver")
+    if driver not in DRIVERS and found["timeout"] is not None:
+        nodes.append(node("deadman", [shared | {"timeout": found["timeout"]}]))
         handlers += _end_together(*nodes)
     if argument("mocap"):
         nodes.append(node("mocap_node", [], ("pose", argument("mocap"))))
-    driver = argument("driver")
     if driver in DRIVERS:
-        executable, example = DRIVERS[driver]
-        if not argument("connection"):
-            raise InputError([f"connection is missing: driver:={driver} needs one, such as {example}"])
-        settings: dict[str, object] = {name: own[name] for name in ("scenario", "robot")}
-        settings["connection"] = ParameterValue(argument("connection"), value_type=str)
-        if driver == "mavlink":
-            if not argument("system").isdecimal():
-                raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])
-            settings |= {"system": int(argument("system"))}
-            settings |= {name: argument(name) == "true" for name in ("configure", "restore", "level", "camera")}
-            settings |= {name: ParameterValue(argument(name), value_type=str) for name in ("backup", "time_socket")}
-        nodes.append(node(executable, [settings]))
+        settings = shared | {name: own[name] for name in ("scenario", "robot")} | _driver_settings(argument)
+        nodes.append(node(DRIVERS[driver][0], [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":
         raise InputError([f"{foreign[0]} applies only to driver:=mavlink"])
     return [*handlers, *nodes]
+
+
+def _driver_settings(argument: Callable[[str], str]) -> dict[str, object]:
+    """Return the parameters that the launch arguments give only to the vehicle's driver."""
+    driver = argument("driver")
+    if not argument("connection"):
+        raise InputError([f"connection is missing: driver:={driver} needs one, such as {DRIVERS[driver][1]}"])
+    settings: dict[str, object] = {"connection": ParameterValue(argument("connection"), value_type=str)}
+    if driver == "mavlink":
+        if not argument("system").isdecimal():
+            raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])
+        settings |= {"system": int(argument("system"))}
+        settings |= {name: argument(name) == "true" for name in ("configure", "restore", "level", "camera")}
+        settings |= {name: ParameterValue(argument(name), value_type=str) for name in ("backup", "time_socket")}
+    return settings
+
+
+def _reach(reach: str, base: str) -> tuple[dict[str, str], dict[str, object]]:
+    """Return the variables of all nodes, and the parameters that give the others the `reach` of the robot node."""
+    if reach == "simulation" or (reach == "on_board" and base in SIMULATED):
+        variables = simulation_variables()
+        return variables, {"on_board": bool(variables)}
+    return unannounced_variables() if reach == "unannounced" else {}, {"on_board": reach == "on_board"}
 
 
 def _topics(argument: Callable[[str], str]) -> dict[str, str]:
@@ -275,7 +294,7 @@ def _parameter_files(kind: str, base: str, own: str) -> list[Path]:
 def _end_together(robot: Node, deadman: Node) -> list[RegisterEventHandler]:
     """Terminate each of the two nodes when the other exits, and leave all other processes of the launch running.
 
-    The deadman first gets time to stop the base. The robot must not drive without the deadman, its only stop.
+    The deadman first gets time to stop the base. The robot must not drive without it: it may be the only stop.
     """
 
     def after(ended: Node, other: Node, delay: float) -> RegisterEventHandler:

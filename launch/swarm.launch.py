@@ -1,7 +1,7 @@
 """Launch a simulation with one process per robot: ``ros2 launch swarm_consensus swarm.launch.py world:=rendezvous``.
 
 ``ros2 launch`` exits with status 0 if all expectations of the world passed or the run was interrupted, otherwise with
-1.
+1. Each node keeps itself on this computer's loopback interface.
 """
 
 import atexit

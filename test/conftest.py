@@ -100,6 +100,21 @@ def survived_errors(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(InternalErrors, "_record", _RECORD_ERROR)
 
 
+@functools.cache
+def _load_loopback_profile() -> None:
+    from swarm_consensus.ros.confinement import checked_session
+    from swarm_consensus.ros.environment import local_domain
+
+    with local_domain(), checked_session():
+        pass
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Give Fast DDS the profile of a simulation, whichever test comes first: it reads only one in a process."""
+    if item.get_closest_marker("dds") and not ROS_MISSING:
+        _load_loopback_profile()
+
+
 def pytest_configure() -> None:
     InternalErrors._record = _raise_error
     # A shell's background job ignores Ctrl-C, and so would the programs that the tests interrupt.

@@ -54,7 +54,11 @@ def start(tmp_path: Path) -> Iterator[Start]:
         pytest.skip("SWARM_ROBOT_VENV is not set")
     (tmp_path / "world.yaml").write_text(WORLD)
     environment = {"HOME": str(tmp_path), "PATH": os.defpath, "COLUMNS": "200"}
-    environment |= {"ROS_DOMAIN_ID": "87", "ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"}
+    environment |= {
+        "ROS_DOMAIN_ID": "87",
+        "ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST",
+        "SWARM_SIM_SUBSCRIBERS": "base",
+    }
     with ExitStack() as stack:
 
         def started(program: str, *arguments: str) -> subprocess.Popen[str]:

@@ -10,8 +10,10 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from swarm_consensus.cli.link import add_link, link_of
 from swarm_consensus.cli.parser import FAILED, SUCCESS, seconds
-from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.cli.station import take_fleet_defaults
+from swarm_consensus.errors import InputError
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -21,7 +23,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.shared_log.public import Call, SharedLog, Wanted
 
 WAIT_S = 15.0
-_WITH_LIVE = ("seal", "swarm", "wait")
+_WITH_LIVE = ("seal", "swarm", "wait", "link", "peers", "interface")
 
 
 def add_live(parser: argparse.ArgumentParser) -> None:
@@ -35,6 +37,7 @@ def add_live(parser: argparse.ArgumentParser) -> None:
     )
     live.add_argument("--swarm", metavar="NAME", help="swarm name in signatures (default: the world's name)")
     live.add_argument("--wait", type=seconds, metavar="S", help=f"reply timeout, s (default: {WAIT_S:g})")
+    add_link(parser)
 
 
 def is_live(args: argparse.Namespace, also: Sequence[str] = ()) -> bool:
@@ -94,20 +97,17 @@ def live_journal(args: argparse.Namespace) -> int:
 def query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
     """Query a robot and block until the reply is complete."""
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.public import call  # noqa: PLC0415
 
+    take_fleet_defaults(args, find_world(args.live))
     keys = _keys_beside(args.live, robot) if args.keys is None else Path(args.keys)
     seal: Seal = args.seal or "identity"
     asked = call(robot, args.live, wanted, seal, keys, args.swarm or "", int(time.time()))
     check_ros("--live")
     from swarm_consensus.ros.station.queries import ask  # noqa: PLC0415 - ROS is optional
 
-    try:
-        ask(asked, args.wait or WAIT_S)
-    except SwarmError as error:
-        if asked.asker.known is not None or asked.asker.refused or asked.asker.fault:
-            raise
-        raise SwarmError(f"{error}{on_board_note(args.live)}") from error
+    ask(asked, args.wait or WAIT_S, None if seal == "simulated" else link_of(args, Path(args.live)))
     return asked
 
 
@@ -122,14 +122,16 @@ def _keys_beside(world: str, robot: str) -> Path | None:
 
 
 def on_board_note(world: str) -> str:
-    """Return what to append to the report of a robot's silence if its topics may be invisible from here, or ''."""
+    """Return what to append to the report of an unanswered request without a signature, which needs ROS topics."""
     from swarm_consensus.ground_station.fleet.record import on_board_argument  # noqa: PLC0415
+    from swarm_consensus.ros.reach import is_of_earlier_folder  # noqa: PLC0415
 
+    if not is_of_earlier_folder({"scenario": world}):
+        return ". A robot takes requests without a signature only from its own computer: run this command there"
     argument = on_board_argument(Path(world))
-    if argument == "" or os.environ.get("ROS_STATIC_PEERS"):
+    if not argument or os.environ.get("ROS_STATIC_PEERS"):
         return ""
-    robots = f"This fleet has {argument}, so its robots" if argument else "With link:=udp or on_board:=true, robots"
-    return f". {robots} keep their topics on board: set ROS_STATIC_PEERS to the robot's address"
+    return f". This fleet has {argument}, so set ROS_STATIC_PEERS to a robot's address"
 
 
 def print_status(reply: Call) -> None:

@@ -27,7 +27,7 @@ class LinkSettings:
     link: str = "dds"
     peers: str = ""
     interface: str = ""
-    on_board: bool = False  # the node's ROS graph stays on its computer, so with dds the frames need their own process
+    on_board: bool = False  # with dds, frames leave through a process of their own, as the node's ROS graph does not
 
     @property
     def destinations(self) -> tuple[str, ...]:

@@ -48,4 +48,5 @@
     </qos>
   </data_reader>
   <data_reader profile_name="service"/>  <!-- defaults, so that any client can call `halt` -->
+  <data_reader profile_name="ros_discovery_info"/>  <!-- likewise, to learn the names of all nodes -->
 </profiles>

@@ -1,11 +1,13 @@
 """Environment variables for the middleware: domain ID, network interfaces and discovery settings.
 
 Everything that is specific to one middleware is in this module and the XML profiles beside it. Where a setting cannot
-be applied, `multicast_warning`, `shared_memory_warning` and `simulation_warning` say so.
+be applied, `multicast_warning` and `shared_memory_warning` say so. A middleware that cannot be kept on this machine is
+refused.
 """
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import socket
@@ -17,13 +19,18 @@ from pathlib import Path
 from tempfile import NamedTemporaryFile
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ros.ports import listeners
 
 VISITOR, LOCAL_VISITOR = (Path(__file__).with_name(name) for name in ("visitor.xml", "visitor_local.xml"))
 AIR, RADIO = (Path(__file__).with_name(name) for name in ("air.xml", "radio.xml"))
-UNICAST = Path(__file__).with_name("unicast.xml")
+UNICAST, LOOPBACK = (Path(__file__).with_name(name) for name in ("unicast.xml", "loopback.xml"))
+SIM_NETWORK = "SWARM_SIM_NETWORK"  # 1: a simulation reaches as far as ROS's own variables say
+_OUTSIDE = "SWARM_CONSENSUS_OUTSIDE"  # JSON: the values of the variables that were replaced, for the radio's process
 _RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 _PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # up to Jazzy; from Kilted
 _PEERS = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
+# Each of these makes a participant contact other computers, or overrides the transport of its profile.
+_OPENING = (*_PEERS, *_PROFILES, "ROS_LOCALHOST_ONLY", "ROS2_EASY_MODE", "FASTDDS_ENVIRONMENT_FILE")
 # A process that dies can leave shared memory locked, which blocks its peers for seconds. LOCALHOST ignores this.
 _UDP_ONLY = {"FASTDDS_BUILTIN_TRANSPORTS": "UDPv4"}
 # rmw_cyclonedds allows 33 processes on a machine by default; a domain has ports for 120.
@@ -31,6 +38,7 @@ _CYCLONE_LOCAL = {
     "CYCLONEDDS_URI": "<Discovery><MaxAutoParticipantIndex>119</MaxAutoParticipantIndex>"
     '<Peers><Peer address="localhost"/></Peers></Discovery>'
 }
+_CYCLONE_LOOPBACK = '<General><Interfaces><NetworkInterface address="127.0.0.1"/></Interfaces></General>'
 _LIBRARY, _FIXED_IN = "libfastdds.so.", (3, 2, 3)
 _PORT_LOCK = re.compile(r"/fast\w+_port\d+_el$")  # held open by the process that listens on a shared-memory port
 _KILTED = 9  # rclpy's major version in Kilted
@@ -68,25 +76,86 @@ def middleware(environ: Mapping[str, str] = os.environ) -> str:
 def local_domain(environ: MutableMapping[str, str] = os.environ, inputs: bool = False) -> Iterator[int]:
     """Set up the environment for a swarm on this machine within a ``with`` block, and yield the domain ID.
 
-    Variables that the user has set are kept; as in ROS, an empty one counts as unset. The defaults are an unused
-    domain, so that concurrent runs are isolated, and the transport in discovery.xml, which sends nothing off this
-    machine. Set `inputs` if the user's programs publish to the robots, which that profile otherwise prevents.
+    The domain is the user's, or else an unused one, so that concurrent runs are isolated. The other variables are
+    `simulation_variables` with the profile discovery.xml. Set `inputs` if the user's programs publish to the robots,
+    which that profile otherwise prevents.
 
-    Raises `SwarmError` if all domains are in use or the user's domain ID is invalid.
+    Raises `SwarmError` if all domains are in use, the user's domain ID is invalid, or the middleware is unsuitable.
     """
-    defaults = _transport(environ)
     with ExitStack() as stack:
+        profile = stack.enter_context(_with_usual_readers(PROFILE)) if inputs else str(PROFILE)
+        variables = simulation_variables(environ, profile)
         chosen = environ.get("ROS_DOMAIN_ID")
         if chosen:
             domain = _domain(chosen)
         else:
             domain, claim = _claim_domain()
             stack.enter_context(claim)
-            defaults["ROS_DOMAIN_ID"] = str(domain)
-        if inputs and profile_variable() in defaults:
-            defaults[profile_variable()] = stack.enter_context(_with_usual_readers(PROFILE))
-        with _defaults(environ, defaults):
+            variables["ROS_DOMAIN_ID"] = str(domain)
+        with replaced(variables, environ):
             yield domain
+
+
+def simulation_variables(environ: Mapping[str, str] = os.environ, profile: str = str(LOOPBACK)) -> dict[str, str]:
+    """Return the variables that keep a simulation on this machine, with its frames and Gazebo's topics.
+
+    There are none if the user has set `SIM_NETWORK`. Raises `SwarmError` if the middleware cannot be kept there.
+    """
+    opened = environ.get(SIM_NETWORK, "")
+    if opened not in ("", "0", "1"):
+        raise SwarmError(f"{SIM_NETWORK} is '{opened}', must be 1 to let a simulation use the network, or 0")
+    if opened == "1":
+        return {}
+    variables = _loopback(environ, profile, f"if no real robot is on the network, set {SIM_NETWORK}=1")
+    for_frames = dict.fromkeys(variables, "") | {_RANGE: "LOCALHOST"}
+    return variables | {_OUTSIDE: json.dumps(for_frames), "GZ_IP": "127.0.0.1"}
+
+
+def on_board_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
+    """Return the variables with which no other computer can reach a process. Its radio keeps the user's settings.
+
+    Raises `SwarmError` if the middleware cannot be kept on this machine.
+    """
+    variables = _loopback(environ, str(LOOPBACK), "if every computer on the network is trusted, set on_board:=false")
+    before = {name: environ.get(name, "") for name in variables} | json.loads(environ.get(_OUTSIDE) or "{}")
+    return variables | {_OUTSIDE: json.dumps(before)}
+
+
+def unannounced_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
+    """Return the variables with which other computers find a process only as a static peer."""
+    return {_RANGE: "LOCALHOST"} if reaches_network(environ) else {}
+
+
+def _loopback(environ: Mapping[str, str], profile: str, way_out: str) -> dict[str, str]:
+    """Return the variables that bind the middleware to 127.0.0.1, whatever else the user has set."""
+    name = middleware(environ)
+    cleared = {variable: "" for variable in _OPENING if environ.get(variable)}
+    if "fastrtps" in name:
+        # LOCALHOST would add a transport for all interfaces. A default file in the working directory would win.
+        return cleared | {_RANGE: "SYSTEM_DEFAULT", profile_variable(): profile, "SKIP_DEFAULT_XML_FILE": "1"}
+    if "cyclonedds" in name:
+        return cleared | {_RANGE: "LOCALHOST", "CYCLONEDDS_URI": _CYCLONE_LOOPBACK + _CYCLONE_LOCAL["CYCLONEDDS_URI"]}
+    raise SwarmError(
+        f"the middleware is {name}, which cannot be kept on this computer:"
+        f" set RMW_IMPLEMENTATION=rmw_fastrtps_cpp; or, {way_out}"
+    )
+
+
+def is_bound_to_loopback(environ: Mapping[str, str] = os.environ) -> bool:
+    """Return whether the variables ask Fast DDS to listen only on 127.0.0.1."""
+    return bool(environ.get(_OUTSIDE)) and environ.get(_RANGE) == "SYSTEM_DEFAULT"
+
+
+def _outside(environ: Mapping[str, str]) -> dict[str, str]:
+    """Return the environment that applies to frames: that from before `on_board_variables`."""
+    before = json.loads(environ.get(_OUTSIDE) or "{}") | {_OUTSIDE: ""}
+    return {name: value for name, value in {**environ, **before}.items() if value or name not in before}
+
+
+def frames_leave(environ: Mapping[str, str] = os.environ) -> bool:
+    """Return whether the user's own settings let DDS reach other computers."""
+    outside = _outside(environ)
+    return outside.get(_RANGE) != "OFF" and (not _is_local(outside) or any(map(outside.get, _PEERS)))
 
 
 @contextmanager
@@ -129,7 +198,7 @@ def deadman_environment(environ: MutableMapping[str, str] = os.environ) -> Itera
     """Set up the environment for the deadman, so that its stop needs no lock that a dead robot node may hold."""
     loopback = {_RANGE: "SYSTEM_DEFAULT", "ROS_LOCALHOST_ONLY": "", profile_variable(): str(LOCAL_VISITOR)}
     reaches_only_loopback = _is_local(environ) and _reads_profiles(environ) and not any(map(environ.get, _PEERS))
-    with _defaults(environ, _UDP_ONLY), _replaced(environ, loopback if reaches_only_loopback else {}):
+    with _defaults(environ, _UDP_ONLY), replaced(loopback if reaches_only_loopback else {}, environ):
         yield
 
 
@@ -142,27 +211,18 @@ def reaches_network(environ: Mapping[str, str] = os.environ) -> bool:
     return environ.get(_RANGE, "") in ("", "SUBNET") and environ.get("ROS_LOCALHOST_ONLY") != "1"
 
 
-def on_board_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
-    """Return the variables that keep a node's ROS graph on its computer, unless the user has narrowed it already."""
-    return {_RANGE: "LOCALHOST"} if reaches_network(environ) else {}
-
-
-@contextmanager
-def on_board(is_on_board: bool = True, environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
-    """Apply `on_board_variables` within a ``with`` block, if `is_on_board`."""
-    with _replaced(environ, on_board_variables(environ) if is_on_board else {}):
-        yield
-
-
 def radio_variables(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
     """Return the environment of the radio's own process. It has no shared memory, which it would leak if killed."""
-    wide = {_RANGE: "SUBNET"} if environ.get(_RANGE) == "LOCALHOST" else {}
-    profile = {name: str(RADIO) for name in _PROFILES if environ.get(name) == str(AIR)}
-    return {**_UDP_ONLY, **environ, **wide, **profile, "ROS_LOCALHOST_ONLY": ""}
+    outside = _outside(environ)
+    with robot_environment(outside):
+        wide = {_RANGE: "SUBNET"} if outside.get(_RANGE) == "LOCALHOST" else {}
+        profile = {name: str(RADIO) for name in _PROFILES if outside.get(name) == str(AIR)}
+        return {**outside, **wide, **profile, "ROS_LOCALHOST_ONLY": ""}
 
 
 def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
     """Return why a robot node does not configure one multicast datagram per frame, and the repair, or '' if it does."""
+    environ = _outside(environ)
     name = middleware(environ)
     own = [variable for variable in _PROFILES if environ.get(variable) not in (None, "", str(AIR), str(UNICAST))]
     peers = [variable for variable in _PEERS if environ.get(variable)]
@@ -195,17 +255,6 @@ def shared_memory_warning() -> str:
     return ""
 
 
-def simulation_warning(environ: Mapping[str, str] = os.environ) -> str:
-    """Return a warning if `local_domain` cannot set up discovery and isolation for the middleware in use, or ''."""
-    name = middleware(environ)
-    if "zenoh" not in name:
-        return ""
-    return (
-        f"{name} needs a running router (ros2 run rmw_zenoh_cpp rmw_zenohd), and ignores {_RANGE}:"
-        " the simulated robots reach every machine that the router reaches, so choose an unused ROS_DOMAIN_ID"
-    )
-
-
 def sends_once(environ: Mapping[str, str] = os.environ) -> bool:
     """Return whether the installed Fast DDS sends one datagram to a multicast address with many subscribers.
 
@@ -223,12 +272,12 @@ def sends_once(environ: Mapping[str, str] = os.environ) -> bool:
 @contextmanager
 def _defaults(environ: MutableMapping[str, str], values: Mapping[str, str]) -> Iterator[None]:
     """Set unset or empty variables within a ``with`` block."""
-    with _replaced(environ, {name: value for name, value in values.items() if not environ.get(name)}):
+    with replaced({name: value for name, value in values.items() if not environ.get(name)}, environ):
         yield
 
 
 @contextmanager
-def _replaced(environ: MutableMapping[str, str], values: Mapping[str, str]) -> Iterator[None]:
+def replaced(values: Mapping[str, str], environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
     """Set variables within a ``with`` block."""
     before = {name: environ[name] for name in values if name in environ}
     environ.update(values)
@@ -238,14 +287,6 @@ def _replaced(environ: MutableMapping[str, str], values: Mapping[str, str]) -> I
         for name in values:
             environ.pop(name, None)
         environ.update(before)
-
-
-def _transport(environ: Mapping[str, str]) -> dict[str, str]:
-    """Return our profile, if it will be read, and a discovery range that stays on this machine in either case."""
-    if not _reads_profiles(environ):
-        return {_RANGE: "LOCALHOST", **_cyclone(environ)}
-    # LOCALHOST would replace the profile's transport; SYSTEM_DEFAULT leaves it to the profile.
-    return {_RANGE: "SYSTEM_DEFAULT", profile_variable(): str(PROFILE)}
 
 
 def _cyclone(environ: Mapping[str, str]) -> dict[str, str]:
@@ -278,7 +319,7 @@ def _claim_domain() -> tuple[int, socket.socket]:
         claim = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         try:
             claim.bind(f"\0swarm_consensus.domain.{domain}")  # abstract socket: released at exit, leaves no file
-            if not _inhabited(domain):
+            if not listeners(domain):
                 return domain, claim
         except OSError:
             pass
@@ -286,13 +327,3 @@ def _claim_domain() -> tuple[int, socket.socket]:
     raise SwarmError(
         f"all ROS domains from 1 to {_LAST_DOMAIN} are in use on this machine; set ROS_DOMAIN_ID to share one"
     )
-
-
-def _inhabited(domain: int) -> bool:
-    """Return whether a participant listens on the domain's first unicast port (RTPS 2.5, section 9.6.2.4)."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.bind(("", 7400 + 250 * domain + 10))
-        except OSError:
-            return True
-    return False

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -41,26 +42,19 @@ def station(folder: Path, *arguments: str) -> Path:
     return make(str(folder / "site.yaml"), folder / "fleet", Starting(arguments)).folder / "ground-station"
 
 
-@pytest.mark.parametrize(
-    ("arguments", "cause"),
-    [("", ""), ("link:=udp", "link:=udp"), ("on_board:=true", "on_board:=true"), ("link:=udp on_board:=false", "")],
-)
-def test_a_query_uses_the_folders_keys_and_says_if_the_topics_stay_on_board(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], arguments: str, cause: str
+@pytest.mark.parametrize("link", ["dds", "udp"])
+def test_a_query_uses_the_folders_keys_and_link(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], link: str
 ) -> None:
-    monkeypatch.chdir(station(tmp_path, *arguments.split()))
+    monkeypatch.chdir(station(tmp_path, f"link:={link}", *["peers:=127.0.0.1"] * (link == "udp")))
     assert main(LIST.split()) == 2
-    error = capfd.readouterr().err
-    assert "bot did not answer" in error
-    assert (f"This fleet has {cause}" in error) == ("ROS_STATIC_PEERS" in error) == bool(cause)
+    assert re.search("bot did not answer.* or on the radio", capfd.readouterr().err)
 
 
-def test_an_unsigned_request_says_so_too(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.chdir(station(tmp_path, "link:=udp"))
-    assert main(["task", "cancel", "order", "--scenario", "world.yaml", "--wait", "0.1"]) == 1
-    assert "This fleet has link:=udp" in capfd.readouterr().err
+def test_a_request_without_a_signature_says_where_to_make_it(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+    (tmp_path / "site.yaml").write_text(WORLD)
+    assert main(["task", "cancel", "order", "--scenario", str(tmp_path / "site.yaml"), "--wait", "0.1"]) == 1
+    assert "only from its own computer" in capfd.readouterr().err
 
 
 def test_the_users_key_folder_takes_precedence(

@@ -75,38 +75,36 @@ def test_robots_argument_sets_the_count() -> None:
 
 
 def test_robot_launch_remaps_radio_and_vehicle_topics() -> None:
-    (robot,) = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", odom="/gps/odom")
+    robot, _ = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", odom="/gps/odom")
     assert robot.expanded_node_namespace == "/rover_west"
     assert set(robot.expanded_remapping_rules) == {("odom", "/gps/odom"), ("tx", "/swarm/air"), ("rx", "/swarm/air")}
 
 
 def test_robot_launch_passes_the_options_of_nav2_on() -> None:
-    (robot,) = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", navigation="nav2", nav2_namespace="/")
+    robot, _ = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", navigation="nav2", nav2_namespace="/")
     given = "".join(Path(file).read_text() for file, _ in robot._Node__expanded_parameter_arguments)
     assert "navigation: nav2" in given
     assert "nav2_namespace: /" in given
 
 
-@pytest.mark.parametrize(("given", "stays"), [({}, False), ({"link": "udp"}, True), ({"on_board": "true"}, True)])
-def test_on_board_keeps_all_launched_nodes_on_the_computer(
-    given: dict[str, str], stays: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "SUBNET")
-    launched = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", base="turtlebot3", **given)
-    assert [bool(each.additional_env) for each in launched] == [stays, stays]
+def test_the_other_nodes_get_the_reach_of_the_robot_node(tmp_path: Path) -> None:
+    (mine := tmp_path / "mine.yaml").write_text("/rover_west/robot: {ros__parameters: {on_board: false}}")
+    for given, stays in (({}, "true"), ({"on_board": "false"}, "false"), ({"params_file": str(mine)}, "false")):
+        _, deadman = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", **given)
+        assert f"on_board: {stays}" in Path(deadman._Node__expanded_parameter_arguments[-1][0]).read_text()
 
 
 def test_launch_argument_overrides_params_file(tmp_path: Path) -> None:
     (tmp_path / "mine.yaml").write_text("/**:\n  ros__parameters: {seal: group, keys: /etc/swarm/keys}\n")
     given = {"scenario": str(SWAP), "robot": "rover_west", "params_file": str(tmp_path / "mine.yaml")}
     for arguments, said in ((given, []), (given | {"seal": "none"}, ["seal: none"])):
-        (robot,) = nodes(ROBOT, **arguments)
+        robot, _ = nodes(ROBOT, **arguments)
         last = Path(robot._Node__expanded_parameter_arguments[-1][0]).read_text()
         assert [line.strip() for line in last.splitlines() if re.match(r"\s*(seal|keys):", line)] == said
 
 
 def test_the_command_type_that_warnings_recommend_reaches_the_node() -> None:
-    (robot,) = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", stamped="true")
+    robot, _ = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", stamped="true")
     assert "stamped: true" in Path(robot._Node__expanded_parameter_arguments[-1][0]).read_text()
 
 

@@ -12,12 +12,12 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.ground_station.fleet.record import GROUND, WORLD, Record, station_link, write_record
 from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.network.link_settings import BROADCAST, MULTICAST, LinkSettings, read_link
-from swarm_consensus.ros.environment import AIR, RADIO, on_board, profile_variable, radio_variables
+from swarm_consensus.ros.environment import AIR, RADIO, on_board_variables, profile_variable, radio_variables
 
 RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 
 
-def test_default_is_dds_with_a_shared_graph_and_udp_keeps_the_graph_on_board() -> None:
+def test_the_default_link_is_dds() -> None:
     assert read_link({}) == read_link({"link": "", "peers": None}) == LinkSettings("dds", on_board=False)
     assert read_link({"link": "udp"}).on_board
     assert not read_link({"link": "udp", "on_board": False}).on_board
@@ -59,12 +59,9 @@ def test_station_uses_the_link_of_its_fleet_unless_told_otherwise(tmp_path: Path
     assert station_link(world, {"link": "dds"}) == station_link(tmp_path / WORLD, {}) == LinkSettings()
 
 
-@pytest.mark.parametrize(("usual", "node", "radio"), [("SUBNET", "LOCALHOST", "SUBNET"), ("OFF", "OFF", "OFF")])
-def test_on_board_only_the_radio_reaches_the_subnet(usual: str, node: str, radio: str) -> None:
-    environ = {RANGE: usual}
-    with on_board(environ=environ):
-        assert (environ[RANGE], radio_variables(environ)[RANGE]) == (node, radio)
-    assert environ == {RANGE: usual}
+@pytest.mark.parametrize(("usual", "radio"), [("SUBNET", "SUBNET"), ("LOCALHOST", "SUBNET"), ("OFF", "OFF")])
+def test_the_radios_process_reaches_the_subnet(usual: str, radio: str) -> None:
+    assert radio_variables(on_board_variables({RANGE: usual}))[RANGE] == radio
 
 
 def test_radio_process_discovers_by_multicast_unless_the_user_has_a_profile() -> None:

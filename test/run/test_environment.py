@@ -1,4 +1,4 @@
-"""The DDS environment: a separate domain, user settings kept, and everything restored afterwards."""
+"""The DDS environment: a separate domain, loopback whatever the user has set, and everything restored afterwards."""
 
 from __future__ import annotations
 
@@ -17,17 +17,22 @@ from swarm_consensus.ros import environment
 from swarm_consensus.ros.environment import (
     AIR,
     LOCAL_VISITOR,
+    LOOPBACK,
     PROFILE,
+    SIM_NETWORK,
     UNICAST,
     VISITOR,
     client_environment,
     deadman_environment,
+    frames_leave,
     local_domain,
     multicast_warning,
+    on_board_variables,
     profile_variable,
+    radio_variables,
     robot_environment,
     sends_once,
-    simulation_warning,
+    simulation_variables,
 )
 from swarm_consensus.ros.processes import single_instance
 
@@ -67,12 +72,41 @@ def test_profiles_of_both_fast_dds_generations_match() -> None:
     assert old.replace("nackSupressionDuration", "nack_supression_duration") == new  # misspelt in both
 
 
-def test_user_settings_are_kept() -> None:
-    environ = {"ROS_DOMAIN_ID": "42", RANGE: "SUBNET", PROFILES: "/mine.xml"}
+OPEN = {  # every way in which ROS's variables let a process reach another computer
+    RANGE: "SUBNET",
+    PROFILES: "/mine.xml",
+    "ROS_STATIC_PEERS": "10.0.0.2",
+    "ROS_DISCOVERY_SERVER": "10.0.0.2:11811",
+    "ROS2_EASY_MODE": "10.0.0.2",
+    "FASTDDS_ENVIRONMENT_FILE": "/mine.json",
+    "ROS_LOCALHOST_ONLY": "1",  # as LOCALHOST, it adds a transport that listens on all interfaces
+}
+
+
+def test_a_simulation_keeps_only_the_users_domain() -> None:
+    environ = OPEN | {"ROS_DOMAIN_ID": "42", "GZ_IP": "10.0.0.1"}
     with local_domain(environ) as domain:
-        assert domain == 42
-        assert environ == {"ROS_DOMAIN_ID": "42", RANGE: "SUBNET", PROFILES: "/mine.xml"}
-    assert environ == {"ROS_DOMAIN_ID": "42", RANGE: "SUBNET", PROFILES: "/mine.xml"}
+        assert (domain, environ["GZ_IP"]) == (42, "127.0.0.1")
+        left = {name: environ[name] for name in OPEN if environ[name]}
+        assert left == {RANGE: "SYSTEM_DEFAULT", PROFILES: str(PROFILE)}
+        assert not frames_leave(environ | on_board_variables(environ))  # of a real node that takes part
+    assert environ == OPEN | {"ROS_DOMAIN_ID": "42", "GZ_IP": "10.0.0.1"}
+
+
+def test_only_our_own_variable_opens_a_simulation() -> None:
+    assert simulation_variables(OPEN | {SIM_NETWORK: "1"}) == {}
+    assert simulation_variables({SIM_NETWORK: "0"}) == simulation_variables({})
+    with pytest.raises(SwarmError, match="SWARM_SIM_NETWORK is 'no', must be 1"):
+        simulation_variables({SIM_NETWORK: "no"})
+
+
+def test_on_board_only_the_radio_keeps_the_users_settings() -> None:
+    mine = OPEN | {"ROS_LOCALHOST_ONLY": ""}
+    environ = mine | on_board_variables(mine)
+    environ |= on_board_variables(environ)  # as a node within on_board.launch.py does
+    left = {name: environ[name] for name in OPEN if environ[name]}
+    assert left == {RANGE: "SYSTEM_DEFAULT", PROFILES: str(LOOPBACK)}
+    assert radio_variables(environ) == mine | UDP_ONLY
 
 
 def test_other_middleware_is_limited_to_localhost_without_our_profile() -> None:
@@ -92,12 +126,18 @@ def test_default_middleware_is_not_assumed_to_be_fast_dds(monkeypatch: pytest.Mo
         assert PROFILES not in environ
 
 
-@pytest.mark.parametrize("enter", [local_domain, client_environment])
-def test_cyclone_may_use_all_ports_of_a_domain_unless_the_user_configures_it(enter: Any) -> None:
+def test_cyclone_may_use_all_ports_of_a_domain_unless_the_user_configures_it() -> None:
     for mine, used in (("", "<MaxAutoParticipantIndex>119<"), ("/mine.xml", "/mine.xml")):
         environ = {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp", "CYCLONEDDS_URI": mine}
-        with enter(environ):
+        with client_environment(environ):
             assert used in environ["CYCLONEDDS_URI"]
+
+
+@pytest.mark.parametrize("variables", [simulation_variables, on_board_variables])
+def test_cyclone_is_bound_to_loopback_whatever_the_user_configures(variables: Any) -> None:
+    found = variables({"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp", "CYCLONEDDS_URI": "/mine.xml"})
+    assert '<NetworkInterface address="127.0.0.1"/>' in found["CYCLONEDDS_URI"]
+    assert "mine" not in found["CYCLONEDDS_URI"]
 
 
 @pytest.mark.parametrize(
@@ -115,9 +155,12 @@ def test_robot_is_told_why_its_frames_are_not_multicast(environ: dict[str, str],
         assert cause in multicast_warning(environ)
 
 
-def test_simulation_over_zenoh_warns_that_it_is_not_isolated() -> None:
-    assert RANGE in simulation_warning({"RMW_IMPLEMENTATION": "rmw_zenoh_cpp"})
-    assert simulation_warning({"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}) == ""
+@pytest.mark.parametrize(
+    ("variables", "way_out"), [(simulation_variables, "SWARM_SIM_NETWORK=1"), (on_board_variables, "on_board:=false")]
+)
+def test_a_middleware_that_cannot_be_confined_is_refused(variables: Any, way_out: str) -> None:
+    with pytest.raises(SwarmError, match=f"rmw_zenoh_cpp, which cannot be kept on this computer.*{way_out}"):
+        variables({"RMW_IMPLEMENTATION": "rmw_zenoh_cpp"})
 
 
 def test_empty_variable_counts_as_unset_and_is_restored() -> None:

@@ -154,7 +154,7 @@ def test_the_deadman_stops_a_base_without_a_command_timeout(stamped: bool, monke
 
 
 def shared_memory_of(module, *arguments, profile=""):
-    """Run a node alone, with its graph on board. Return its mapped files of Fast DDS, and whether it warned of them."""
+    """Run a node alone. Return its mapped files of Fast DDS, and whether it warned of them."""
     command = [sys.executable, "-c", PRINT_MAPPED_FILES.format(module=module), "--ros-args", *arguments]
     with local_domain():
         variables = os.environ | {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST", profile_variable(): profile}
@@ -191,7 +191,7 @@ def test_a_node_warns_if_the_users_profile_leaves_it_a_shared_memory_port(module
     profile = tmp_path / "mine.xml"
     profile.write_text('<profiles><participant profile_name="mine"><rtps/></participant></profiles>')
     arguments = rover_arguments(tmp_path) if module == "robot.robot_node" else []
-    files, warned = shared_memory_of(module, *arguments, profile=str(profile))
+    files, warned = shared_memory_of(module, *arguments, "-p", "on_board:=false", profile=str(profile))
     assert any("port" in name for name in files)
     assert warned
 

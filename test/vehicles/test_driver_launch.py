@@ -39,8 +39,9 @@ def launched(**arguments: str) -> dict[str, Any]:
     return found
 
 
-def test_without_a_driver_there_is_none() -> None:
-    assert set(launched()) == {"robot_node"}
+def test_any_vehicle_without_a_driver_of_ours_gets_the_deadman() -> None:
+    assert set(launched()) == set(launched(robot="rover_west")) == {"robot_node", "deadman"}
+    assert set(launched(driver="crazyflie", connection="cf1")) == {"robot_node", "crazyflie_node"}
 
 
 def test_a_driver_gets_its_parameters_and_shares_the_robots_topics() -> None:
@@ -118,7 +119,7 @@ def test_a_known_base_brings_its_topics_and_parameters(base: str, topics: dict[s
     given = {"battery": "power"} if base == "clearpath" else {}  # explicit arguments take precedence
     nodes = launched(base=base, **given)
     node = nodes["robot_node"]
-    assert ("deadman" in nodes) == (base == "turtlebot3")  # the only one without a time-out
+    assert nodes["deadman"].expanded_remapping_rules == node.expanded_remapping_rules
     air = {"tx": "/swarm/air", "rx": "/swarm/air"}
     assert dict(node.expanded_remapping_rules) == topics | air
     assert str(ROOT / f"config/{base}.yaml") in {str(path) for path, _ in node._Node__expanded_parameter_arguments}

@@ -18,13 +18,14 @@ from sensor_msgs.msg import BatteryState
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.ros.confinement import node_session
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
-from swarm_consensus.ros.executor import STOP_SIGNALS, EventLoop, run_main, session
+from swarm_consensus.ros.executor import STOP_SIGNALS, EventLoop, run_main
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
+from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.utilities.cdr import ODOMETRY, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.crazyflie.messages import CrazyflieMotion, CrazyflieRequest, CrazyflieState
 from swarm_consensus.vehicles.crazyflie.pilot import FIRMWARE_TIMEOUT_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
@@ -41,6 +42,7 @@ PARAMETERS = {
     "scenario": (str, "World file with placed robots, the same as for the robot node"),
     "robot": (str, "The robot's name in the world file; default: the last part of the namespace"),
     "connection": (str, "The Crazyflie's name in crazyflies.yaml"),
+    "on_board": ON_BOARD,
 }
 
 
@@ -121,9 +123,7 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
 
 def run(arguments: list[str]) -> None:
     """Drive one Crazyflie until a signal arrives, then let it land."""
-    with session(arguments):
-        given, namespace = read_parameters(arguments, "crazyflie", PARAMETERS)
-        given |= read_parameters(arguments, "crazyflie_node", PARAMETERS)[0]  # a parameter file may use either name
+    with node_session(arguments, PARAMETERS, "crazyflie", "crazyflie_node") as (given, namespace):
         robot, task = load_flight(given, namespace)
         kinds = interfaces()
         with single_instance(f"the driver of {robot}"):

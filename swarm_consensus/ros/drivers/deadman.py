@@ -1,12 +1,13 @@
-"""The node ``deadman``: stops a base that has no command timeout when the robot node stops publishing.
+"""The node ``deadman``: stops the vehicle when the robot node stops publishing, in case it has no command timeout.
 
 It monitors the command topic and does not relay it, so commands still reach the base if the deadman exits.
 
-=====================  =================================  ==================================================
-in, out ``cmd_vel``    geometry_msgs/TwistStamped, Twist  m/s, rad/s; publishes zeros after the timeout
-parameter ``timeout``  double                             s, at most ``silence_s`` - 0.1; default 0.4
-parameter ``stamped``  bool                               true (default): TwistStamped; false: Twist
-=====================  =================================  ==================================================
+======================  =================================  ==========================================================
+in, out ``cmd_vel``     geometry_msgs/TwistStamped, Twist  m/s, rad/s; publishes zeros after the timeout
+parameter ``timeout``   double                             s, at most ``silence_s`` - 0.1; default 0.4
+parameter ``stamped``   bool                               true: TwistStamped; false: Twist; default: as published
+parameter ``on_board``  bool                               false: other computers can reach it, and a base there
+======================  =================================  ==========================================================
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ import math
 import sys
 import time
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any
 
 from geometry_msgs.msg import Twist, TwistStamped
@@ -23,20 +24,25 @@ from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ros.confinement import node_session
 from swarm_consensus.ros.environment import deadman_environment, shared_memory_warning
-from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.executor import EventLoop, run_main
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.ros.stopwatch import Stopwatch
+from swarm_consensus.vehicles.bases import DEADMAN_TIMEOUT_S, LONGEST_TIMEOUT_S, SHORTEST_TIMEOUT_S
 
 NAME = "deadman"  # lets the robot node distinguish this node from a base and from a competing controller
 POLL_S = 0.05
-TIMEOUT_S = 0.4
+LOOK_S = 0.25  # between two checks of the message type
+TYPES = {False: Twist, True: TwistStamped}  # of a command, by whether it is stamped
+STAMPED = {f"geometry_msgs/msg/{kind.__name__}": stamped for stamped, kind in TYPES.items()}  # by type name
 PARAMETERS = {
     "timeout": (float, "Time without a command until the base is stopped, s; at most silence_s - 0.1"),
-    "stamped": (bool, "Whether cmd_vel is a TwistStamped, not a Twist"),
+    "stamped": (bool, "Whether cmd_vel is a TwistStamped, not a Twist; default: as the robot node publishes"),
+    "on_board": ON_BOARD,
 }
 
 
@@ -44,31 +50,52 @@ class DeadmanNode(Node):
     """Publishes a stop if the last non-zero command is older than `timeout` s on the monotonic clock `steady`.
 
     With ``use_sim_time`` the timeout is in simulated time, and a stop is also published if that time stands still.
+    If `stamped` is None, the message type follows the other publishers'.
     """
 
     def __init__(
-        self, timeout: float, stamped: bool = True, steady: Callable[[], float] = time.monotonic, **node: Any
+        self, timeout: float, stamped: bool | None = True, steady: Callable[[], float] = time.monotonic, **node: Any
     ) -> None:
         super().__init__(NAME, start_parameter_services=False, **node)
-        self._timeout, self._stamped, self._steady = timeout, stamped, Stopwatch.of(self, steady)
-        offer_parameters(self, PARAMETERS, {"timeout": timeout, "stamped": stamped})
+        self._timeout, self._stamped, self._steady = timeout, stamped is not False, Stopwatch.of(self, steady)
+        offer_parameters(self, PARAMETERS, {"timeout": timeout, "stamped": lambda: self._stamped})
         self._moves = -math.inf  # time of the last non-zero command; -inf after a stop from any publisher
-        kind = TwistStamped if stamped else Twist
-        self._stop = kind()
-        self._commands = self.create_publisher(kind, "cmd_vel", CLOCK.command)
-        self.create_subscription(kind, "cmd_vel", self._on_command, CLOCK.command)
-        self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        self._commands: Any = None  # None while the message type changes
+        self._connect()
+        clock = Clock(clock_type=ClockType.STEADY_TIME)
+        self.create_timer(POLL_S, self._look, clock=clock)
+        if stamped is None:
+            self.create_timer(LOOK_S, self._follow_type, clock=clock)
         if self._steady.is_simulated:  # the simulation may be faster than real time
             self.create_timer(POLL_S, self._look)
 
+    def _connect(self) -> None:
+        kind = TYPES[self._stamped]
+        self._stop = kind()
+        self._commands = self.create_publisher(kind, "cmd_vel", CLOCK.command)
+        self._subscription = self.create_subscription(kind, "cmd_vel", self._on_command, CLOCK.command)
+
+    def _follow_type(self) -> None:
+        """Change the message type in two calls, since the executor releases the old endpoints only in between."""
+        if self._commands is None:
+            with suppress(RuntimeError):  # it still has them
+                self._connect()
+            return
+        publishers = self.get_publishers_info_by_topic(self.resolve_topic_name("cmd_vel"))
+        published = {STAMPED.get(each.topic_type) for each in publishers if each.node_name != NAME}
+        if published == {not self._stamped}:
+            self.destroy_subscription(self._subscription)
+            self.destroy_publisher(self._commands)
+            self._commands, self._stamped = None, not self._stamped
+
     def _on_command(self, message: Any) -> None:
-        twist = message.twist if self._stamped else message
+        twist = message.twist if isinstance(message, TwistStamped) else message
         moves = any((twist.linear.x, twist.linear.y, twist.linear.z, twist.angular.z))
         self._moves = self._steady() if moves else -math.inf
 
     def _look(self) -> None:
         paused, late = self._steady.is_paused(), self._steady() - self._moves > self._timeout
-        if self._moves > -math.inf and (late or paused):
+        if self._moves > -math.inf and (late or paused) and self._commands is not None:
             if self._stamped:
                 self._stop.header.stamp = self.get_clock().now().to_msg()
             self._commands.publish(self._stop)
@@ -78,12 +105,12 @@ class DeadmanNode(Node):
 
 def run(arguments: list[str]) -> None:
     """Run the node until a signal arrives."""
-    with deadman_environment(), session(arguments):
-        given, namespace = read_parameters(arguments, NAME, PARAMETERS)
-        timeout = given.get("timeout", TIMEOUT_S)
-        if not 0.1 <= timeout <= 10.0:
-            raise SwarmError(f"parameter timeout is {timeout:g}, must be from 0.1 to 10 s")
-        node = DeadmanNode(timeout, given.get("stamped", True), namespace=namespace)
+    with deadman_environment(), node_session(arguments, PARAMETERS, NAME) as (given, namespace):
+        timeout = given.get("timeout", DEADMAN_TIMEOUT_S)
+        if not SHORTEST_TIMEOUT_S <= timeout <= LONGEST_TIMEOUT_S:
+            bounds = f"from {SHORTEST_TIMEOUT_S:g} to {LONGEST_TIMEOUT_S:g} s"
+            raise SwarmError(f"parameter timeout is {timeout:g}, must be {bounds}")
+        node = DeadmanNode(timeout, given.get("stamped"), namespace=namespace)
         if warning := shared_memory_warning():
             node.get_logger().warning(warning)
         with closing(EventLoop(node)) as loop:

@@ -10,18 +10,33 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import InputError, SwarmError, nearest
+from swarm_consensus.ros.early_parameters import early_parameters
+from swarm_consensus.ros.reach import reach_of
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place, placed_roster
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.roster import computer_names
+from swarm_consensus.vehicles.bases import deadman_timeout
 
 
-def vehicle_kind(scenario: str, robot: str) -> str:
-    """Return the kind of a robot's vehicle, which selects its parameter file."""
-    roster = {placed.name: placed.model.kind for placed in placed_roster(load(Path(scenario)))}
+def robot_settings(scenario: str, robot: str, params_file: str, given: dict[str, object]) -> dict[str, object]:
+    """Return what the other nodes of a robot depend on. `given` has the parameters that override `params_file`.
+
+    The vehicle's ``kind`` selects its parameter file, ``timeout`` is the deadman's in s or None for a computer without
+    a vehicle, and ``reach`` is the robot node's.
+    """
+    world = load(Path(scenario))
+    roster = {placed.name: placed.model for placed in placed_roster(world)}
     if robot not in roster:
         raise InputError([f"{scenario}: no robot is named '{robot}'{nearest(robot, list(roster))}"])
-    return roster[robot]
+    model, period = roster[robot], 1.0 / world.control.rate_hz
+    from_file = early_parameters(["-r", f"__ns:=/{robot}", "--params-file", params_file], "robot")
+    return {
+        "kind": model.kind,
+        "timeout": None if robot in computer_names(world) else deadman_timeout(model.silence, period),
+        "reach": reach_of(from_file | given).value,
+    }
 
 
 def fleet_robots(fleet: str, robots: list[str]) -> list[tuple[dict[str, str], dict[str, str]]]:
@@ -41,15 +56,14 @@ def placed_world(world: str, count: int | None, seed: int, duration: float | Non
     return dump(as_placed(scenario, robots)), [robot.name for robot in robots]
 
 
-def gazebo_world(world: str, seed: int, out: str) -> tuple[str, list[str], str]:
-    """Export a world for Gazebo. Return the run folder, the robots' names and their parameter ``seal``."""
+def gazebo_world(world: str, seed: int, out: str) -> tuple[str, list[str]]:
+    """Export a world for Gazebo. Return the run folder and the robots' names."""
     from swarm_consensus.run.gazebo.export import export  # noqa: PLC0415 - a robot loads no simulator
 
     scenario = load(find_world(world))
     robots = _placed(scenario, seed)
     folder = export(scenario, robots, out or None, seed).resolve()
-    # Signed orders and votes need keys even without frame authentication; `simulated` provides them.
-    return str(folder), [robot.name for robot in robots], "none" if scenario.security is None else "simulated"
+    return str(folder), [robot.name for robot in robots]
 
 
 def _placed(scenario: Scenario, seed: int) -> Sequence[PlacedRobot]:
@@ -57,7 +71,7 @@ def _placed(scenario: Scenario, seed: int) -> Sequence[PlacedRobot]:
 
 
 STEPS: dict[str, Callable[..., object]] = {
-    step.__name__: step for step in (vehicle_kind, fleet_robots, placed_world, gazebo_world)
+    step.__name__: step for step in (robot_settings, fleet_robots, placed_world, gazebo_world)
 }
 
 

@@ -11,7 +11,7 @@ from rcl_interfaces.srv import GetParameters, ListParameters
 from rclpy.node import Node
 from rclpy.parameter import parameter_value_to_python
 
-from swarm_consensus.ros.nav2.action_channel import PolledService
+from swarm_consensus.ros.polled_service import PolledService
 from swarm_consensus.vehicles.nav2.parameters import is_read
 
 SILENCE_S = 2.0  # without an answer, after which the server counts as gone

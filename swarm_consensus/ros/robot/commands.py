@@ -10,21 +10,20 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from geometry_msgs.msg import Twist, TwistStamped
 from rclpy.node import Node
 from rclpy.qos import QoSProfile
 
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros
 from swarm_consensus.ros.drivers import deadman
+from swarm_consensus.ros.drivers.deadman import STAMPED, TYPES
 from swarm_consensus.ros.ticks import tick_nanoseconds
 from swarm_consensus.utilities.cdr import WORLDS, pack_stamp, pack_texts
 
 TOPIC = "cmd_vel"
-TYPES = {False: Twist, True: TwistStamped}  # by whether it is stamped
-STAMPED = {f"geometry_msgs/msg/{kind.__name__}": stamped for stamped, kind in TYPES.items()}  # by type name
 # Parts of the node names of tools that subscribe with whatever type is published.
-OBSERVERS = ("_ros2cli", "recorder", "rosbag", "foxglove", "rosbridge", "rqt", "plotjuggler")
+OBSERVERS = ("_ros2cli", "recorder", "rosbag", "foxglove", "rosbridge", "rqt", "plotjuggler", "rviz")
+UNNAMED = "_NODE_NAME_UNKNOWN_"  # the node name of an endpoint until ROS has learnt it
 
 
 def _drivers(node: Node, topic: str) -> list[Any]:
@@ -38,7 +37,8 @@ def driver_types(node: Node, topic: str) -> list[str]:
     return [each.topic_type for each in _drivers(node, topic)]
 
 
-def _name(endpoint: Any) -> str:
+def node_of(endpoint: Any) -> str:
+    """Return the full name of the node that has a publisher or a subscription."""
     return f"{endpoint.node_namespace.rstrip('/')}/{endpoint.node_name}"
 
 
@@ -93,10 +93,10 @@ class CommandPublisher:
         drivers = _drivers(node, self.topic)
         own = TYPES[self.stamped].__name__
         if self._detects_type and {each.topic_type for each in drivers} >= STAMPED.keys():
-            sensing = {_name(each) for each in node.get_publishers_info_by_topic(node.resolve_topic_name("odom"))}
-            bases = [each for each in drivers if _name(each) in sensing]
+            sensing = {node_of(each) for each in node.get_publishers_info_by_topic(node.resolve_topic_name("odom"))}
+            bases = [each for each in drivers if node_of(each) in sensing]
             if not bases:
-                left_out = ", ".join(_name(each) for each in drivers if STAMPED.get(each.topic_type) != self.stamped)
+                left_out = ", ".join(node_of(each) for each in drivers if STAMPED.get(each.topic_type) != self.stamped)
                 return (
                     f"{self.topic} has subscribers for both Twist and TwistStamped, and {left_out} gets no {own}:"
                     f" if that is the vehicle's driver, set stamped:={str(not self.stamped).lower()}"

@@ -5,6 +5,7 @@ Names are relative to the namespace ``/<robot>``.
 ======================  =================================  ==========================================================
 in ``odom``             nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in body frame
 in ``/tf``              tf2_msgs/TFMessage                 and ``/tf_static``; only if an input is in another frame
+in ``amcl_pose``        PoseWithCovarianceStamped          m^2; only its covariance, if a localiser publishes on tf
 in ``scan``             sensor_msgs/LaserScan              or PointCloud2; ``scan_2``, ... for further scanners
 in ``rx``               std_msgs/UInt8MultiArray           one frame or a bundle of them (docs/specification/frames.md)
 in ``readings``         std_msgs/Float64MultiArray         sensor readings in their own units, if there are sensors
@@ -27,10 +28,12 @@ out ``/swarm/markers``  visualization_msgs/MarkerArray     both of these and the
 out ``/diagnostics``    diagnostic_msgs/DiagnosticArray    ``status`` of all robots
 service ``halt``        std_srvs/Trigger                   stop until resumed
 service ``resume``      std_srvs/Trigger                   refused if operators have roles: use a signed order
-service ``arm``         std_srvs/Trigger                   as ``resume``; also ``disarm``, ``land`` and ``home``
+service ``arm``         std_srvs/Trigger                   as ``resume``; also ``land`` and ``home``
+service ``disarm``      std_srvs/Trigger                   a drone's as ``resume``; a rover's is never refused
 service ``lock/*``      std_srvs/SetBool                   acquire or release a lock of ``agreement.locks``
 ======================  =================================  ==========================================================
 
+By default, no other computer can reach these topics and services; see `swarm_consensus.ros.reach`.
 With ``navigation:=nav2``, it is a client of Nav2's actions; see `swarm_consensus.ros.robot.nav2_client`.
 With ``link:=udp``, datagrams replace ``rx`` and ``tx``; see `swarm_consensus.ros.link.radio_link`.
 On SIGINT or SIGTERM the node stops the vehicle, leaves the swarm and exits. A retired robot's node exits with status 0.
@@ -45,7 +48,7 @@ import math
 import sys
 import time
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -86,18 +89,20 @@ from swarm_consensus.robot.messages import (
 from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.ros.confinement import node_session
 from swarm_consensus.ros.conversions import status_to_ros
-from swarm_consensus.ros.environment import multicast_warning, on_board, robot_environment, shared_memory_warning
-from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.environment import frames_leave, multicast_warning, robot_environment, shared_memory_warning
+from swarm_consensus.ros.executor import EventLoop, run_main
 from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import AIR, OWN_TOPICS, RadioLink
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
+from swarm_consensus.ros.reach import GraphReach, exposure_warning, reach_of, with_link_default
 from swarm_consensus.ros.reports import status_to_report
 from swarm_consensus.ros.robot.commands import CommandPublisher
+from swarm_consensus.ros.robot.foreign_subscribers import SubscriberGuard
 from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.inputs import (
     DEFAULT_DRIVERS,
@@ -130,6 +135,7 @@ from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.text_topics import TextTopics
 from swarm_consensus.ros.ticks import tick_at
+from swarm_consensus.ros.watchdog import Watchdog
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
@@ -213,6 +219,7 @@ class RobotNode(GuardedNode):
         qualities = LOCKSTEP if pace == "lockstep" else CLOCK
         frame, usual = cmd_vel_frame or f"{self._name}/base_link", agent.config.vehicle.dims == 3
         self._commands = CommandPublisher(self, stamped, qualities.command, frame, self._rate, usual)
+        self._guard: SubscriberGuard | None = None  # set by `shun_vehicles`
         self._heading = 0.0  # rad, from the last odometry
         self.link = RadioLink(self, None, network, OWN_TOPICS) if pace == "clock" else None
         self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air) if self.link is None else None
@@ -321,6 +328,10 @@ class RobotNode(GuardedNode):
         assert isinstance(self._inputs, FromClock)
         self.emulator = self._inputs.emulator = emulator
 
+    def shun_vehicles(self) -> None:
+        """Make a simulated robot's tick raise `SwarmError` if a real vehicle may receive its commands."""
+        self._guard = SubscriberGuard(self, self._commands.topic)
+
     def _wants(self, publisher: Any) -> bool:
         """Return whether to publish on a topic. A subclass may skip topics that have no subscriber."""
         return True
@@ -398,6 +409,8 @@ class RobotNode(GuardedNode):
             self.on_left()
 
     def _tick(self, tick_input: TickInput) -> None:
+        if self._guard is not None and self._wants(self._commands.publisher):
+            self._guard.check(self._commands.publisher, self.stop)  # also before the status, which arms a drone
         began = time.monotonic()
         if tick_input.odometry is not None:
             self._heading = heading_of(tick_input.odometry.orientation)
@@ -607,7 +620,8 @@ class RobotNode(GuardedNode):
 
     def _order(self, order: LocalOrder, _: Any, answer: Any) -> Any:
         trust = self._agent.config.trust
-        if trust is not None and trust.people:  # a service call is not authenticated
+        only_stops = order == "disarm" and self._agent.config.dims == 2
+        if trust is not None and trust.people and not only_stops:  # a service call is not authenticated
             answer.success = False
             answer.message = f"this needs a signed operator order: swarm command {order} --to {self._name}"
             return answer
@@ -668,14 +682,13 @@ def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
 
 def run(arguments: list[str]) -> None:
     """Run one robot's node until a signal arrives."""
-    with robot_environment():
-        with on_board(), session(arguments):  # other computers must not discover it before ``on_board`` is known
-            params = check_parameters(*read_parameters(arguments, "robot", PARAMETERS))
-        with single_instance(params.robot), on_board(params.network.on_board), session(arguments):
-            _serve(with_start_checks(params))  # increments the epoch
+    with robot_environment(), node_session(arguments, PARAMETERS, "robot") as (given, namespace):
+        params = check_parameters(with_link_default(given), namespace)
+        with single_instance(params.robot):
+            _serve(with_start_checks(params), given)  # increments the epoch
 
 
-def _serve(params: RobotParameters) -> None:
+def _serve(params: RobotParameters, given: Mapping[str, Any]) -> None:
     scenario = read_scenario(params)
     agent, recorder = _recorded_agent(params, scenario) if is_recorded(params) else (load_agent(params, scenario), None)
     model = agent.config.vehicle
@@ -684,7 +697,7 @@ def _serve(params: RobotParameters) -> None:
         world_frame=params.world_frame,
         body_frame=params.body_frame,
         battery_full=params.battery_full,
-        bound=model.tracking + model.localisation[0],
+        use_covariance=params.use_covariance,
         simulated=simulated,
         scan_frames=scan_frames(params),
         needs_frame=agent.config.anywhere,
@@ -704,10 +717,14 @@ def _serve(params: RobotParameters) -> None:
         for text in emulation_warnings(scenario):
             node.get_logger().warning(text)
     used: dict[str, Any] = values_in_force(params, agent.config) | {"stamped": node.is_stamped}
+    used["on_board"] = reach_of(given) is not GraphReach.NETWORK
     offer_parameters(node, PARAMETERS, used, on_demand=params.seal == "simulated")
     if params.is_real:
         assert node.link is not None
         node.reports = RobotReports(node, agent.config, Path(used["keys"]), node.link.send)
+    else:
+        node.shun_vehicles()
+    if params.is_real or shares_air:
         clock, settings = node.stopwatch, settings_digest(scenario)
         PreflightProbe(
             node,
@@ -726,7 +743,13 @@ def _serve(params: RobotParameters) -> None:
         )
         if model.dims == 2 and not agent.config.is_computer and (text := shared_memory_warning()):
             node.get_logger().warning(text)
+    if text := exposure_warning(given):
+        node.get_logger().warning(text)
+    watchdog = Watchdog()
+    watchdog.feed_from(node)
     serve(node, agent, params, leaves=params.pace == "clock")
+    if agent.is_retired:
+        watchdog.disable()
 
 
 def _recorded_agent(params: RobotParameters, scenario: Scenario) -> tuple[Agent, FlightRecorder]:
@@ -765,9 +788,9 @@ def serve(node: RobotNode, agent: Agent, params: RobotParameters, leaves: bool =
 
 
 def notes(params: RobotParameters, config: AgentConfig) -> list[str]:
-    """Return the start-up warnings, about authentication, multicast and an even number of voters."""
-    warnings = [warning(params)]
-    if params.is_real and params.network.link == "dds":
+    """Return the start-up warnings, about authentication, assumed brakes, multicast and an even number of voters."""
+    warnings = [warning(params), config.speed_warning]
+    if params.is_real and params.network.link == "dds" and frames_leave():
         warnings.append(multicast_warning())
     if config.anywhere and config.trust is not None and config.trust.seal != "none" and config.trust.fleet is None:
         warnings.append(

@@ -27,7 +27,8 @@ from rosgraph_msgs.msg import Clock
 from sensor_msgs.msg import LaserScan
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.confinement import simulation_session
+from swarm_consensus.ros.executor import EventLoop, run_main
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
@@ -98,7 +99,7 @@ def _stamp(nanoseconds: int) -> Time:
 
 def run(arguments: list[str]) -> None:
     """Run the node until a signal arrives."""
-    with session(arguments):
+    with simulation_session(arguments):
         given, _ = read_parameters(arguments, NAME, PARAMETERS)
         if not given.get("scenario"):
             raise SwarmError("parameter scenario is missing")

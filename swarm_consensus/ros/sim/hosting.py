@@ -16,6 +16,7 @@ from rclpy.node import Node
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import EventLoop
 from swarm_consensus.ros.parameter_services import Values, offer_parameters
+from swarm_consensus.ros.robot.foreign_subscribers import refuse_foreign_subscribers
 from swarm_consensus.ros.scenery import WorldView
 from swarm_consensus.ros.sim.lockstep import Lockstep
 from swarm_consensus.ros.sim.process_manager import ProcessManager
@@ -51,10 +52,15 @@ def host(
     KeyboardInterrupt
         On SIGINT or SIGTERM, after all robot nodes have exited.
     SwarmError
-        If the simulation makes no progress for `stall` s.
+        If a vehicle could receive the robots' commands, or the simulation makes no progress for `stall` s.
     """
-    loop = EventLoop()
     node = Node("world", start_parameter_services=False, enable_rosout=False)
+    try:
+        refuse_foreign_subscribers(node, [f"/{robot.name}/cmd_vel" for robot in simulation.robots])
+    except SwarmError:
+        node.destroy_node()
+        raise
+    loop = EventLoop()
     offer_parameters(node, PARAMETERS, {"pace": pace, "duration": simulation.scenario.duration_s, **(parameters or {})})
     loop.add(node)
     simulation.observers.append(WorldView(node, simulation))

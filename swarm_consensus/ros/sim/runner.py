@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import importlib.util
 import logging
-import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.ros.environment import local_domain, middleware, simulation_warning
+from swarm_consensus.ros.environment import local_domain, middleware
 from swarm_consensus.run.options import Pace, Processes
 from swarm_consensus.utilities.installed import outdated_rclpy
 
@@ -73,7 +72,7 @@ def run_dds(
     KeyboardInterrupt
         On SIGINT or SIGTERM, after all children have exited.
     SwarmError
-        If ROS is not installed, or the simulation makes no progress.
+        If ROS is not installed, the simulation could reach a real vehicle, or it makes no progress.
     """
     # Imported late, so that a caller of `check_ros` alone, such as a halt command, starts quickly.
     from swarm_consensus.robot.agent import Agent  # noqa: PLC0415
@@ -87,11 +86,9 @@ def run_dds(
     )
     with local_domain(inputs=takes_inputs) as domain:
         _LOG.info("the middleware is %s", middleware())
-        if warning := simulation_warning():
-            sys.stderr.write(f"warning: {warning}\n")
         _LOG.info("ROS_DOMAIN_ID is %d: set the same value for commands such as 'swarm log ROBOT --live'", domain)
         try:
-            from swarm_consensus.ros.executor import session  # noqa: PLC0415
+            from swarm_consensus.ros.confinement import checked_session  # noqa: PLC0415
             from swarm_consensus.ros.sim.composed import Composed  # noqa: PLC0415 (ROS is optional)
             from swarm_consensus.ros.sim.hosting import host  # noqa: PLC0415
         except ImportError as error:
@@ -101,7 +98,7 @@ def run_dds(
         disks = disks or Disks()
         make, wipe = disks.making(Agent), disks.wipe
         used = {"world": str(world_file), "out": str(world_file.parent)}
-        with session():
+        with checked_session():
             if processes == "one":
                 return host(
                     simulation, lambda loop: Composed(simulation, loop, robots_pace, make, wipe), pace, parameters=used

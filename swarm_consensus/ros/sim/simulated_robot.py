@@ -174,6 +174,7 @@ def simulated_node(agent: Agent, pace: Pace) -> RobotNode:
         ],
     }
     node = SimulatedRobot(agent, **given) if pace == "lockstep" else RobotNode(agent, pace, **given)
+    node.shun_vehicles()
     used: Values = {"robot": name, "pace": pace, "stamped": True, "seal": "simulated"}
     offer_parameters(node, PARAMETERS, used, on_demand=True)
     return node

@@ -24,7 +24,8 @@ from typing import Any, cast, get_args
 
 from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.errors import SwarmError, nearest
-from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
+from swarm_consensus.ros.confinement import simulation_session
+from swarm_consensus.ros.executor import INTERRUPTED, run_main
 from swarm_consensus.ros.parameter_services import Values
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.sim.hosting import PARAMETERS, host
@@ -68,7 +69,7 @@ def check_options(given: Mapping[str, Any]) -> Options:
 def run(arguments: list[str]) -> int:
     """Run a world to its end, evaluate it, print the verdict and return the exit status."""
     console = terminal()
-    with session(arguments):
+    with simulation_session(arguments):
         options = check_options(read_parameters(arguments, "world", PARAMETERS)[0])
         try:
             result = execute(options, resolve(options, console.out), console, _host, Disks())

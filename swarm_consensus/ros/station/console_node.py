@@ -50,6 +50,7 @@ from swarm_consensus.ground_station.relay.collector import ReportCollector
 from swarm_consensus.ground_station.relay.packets import STATUS
 from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.network import key_files
+from swarm_consensus.network.kinds import TOLD
 from swarm_consensus.robot.admission.notices import FLEET, WordKind
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.ros.conversions import status_from_ros
@@ -68,7 +69,7 @@ from swarm_consensus.ros.station.preflight import PreflightFeed, reported
 from swarm_consensus.ros.station.query_topics import QueryTopics
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.operators.public import Body, Order, Ruling, includes, listener, said
-from swarm_consensus.systems.shared_log.public import Call, call
+from swarm_consensus.systems.shared_log.public import RADIO_ROOM, Call, call
 from swarm_consensus.systems.tasks.public import PREFIX, REPLY
 from swarm_consensus.utilities.cdr import WORLD_FRAME
 
@@ -276,6 +277,8 @@ class ConsoleNode(GuardedNode):
 
     def _on_packet(self, packet: bytes) -> None:
         self._station.take_packet(packet)
+        if packet[:2] == TOLD:
+            self._reader.take_page(packet, time.monotonic())
         if self._fleet is not None:
             self._fleet.take_packet(packet)
         for report in self._reports.take(packet, int(time.time())):
@@ -297,7 +300,10 @@ class ConsoleNode(GuardedNode):
 
     def _call(self, robot: str) -> Call:
         options = self._options
-        return call(robot, self._scenario, "journal", options.seal, options.keys, options.swarm, int(time.time()))
+        asked = call(robot, self._scenario, "journal", options.seal, options.keys, options.swarm, int(time.time()))
+        if options.seal != "simulated" and robot not in self._published:  # it keeps its topics on board
+            asked.asker.room = RADIO_ROOM
+        return asked
 
     def _on_page(self, page: bytes) -> None:
         self._reader.take_page(page, time.monotonic())
@@ -314,7 +320,10 @@ class ConsoleNode(GuardedNode):
             measuring = [robot for robot in asked if names[robot] in self._preflight.asked]
             self._radio.send(self._reports.call(asked, measuring, time.monotonic()))
         if due := self._reader.due(time.monotonic()):
-            self._queries.send(due[0].robot, due[1])
+            if due[0].asker.room == RADIO_ROOM:
+                self._radio.send(due[1])
+            else:
+                self._queries.send(due[0].robot, due[1])
         if self._unsigned is not None:
             self._unsigned.poll(time.monotonic())
 

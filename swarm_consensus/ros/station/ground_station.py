@@ -8,7 +8,8 @@ out ``ruling``          std_msgs/String            each reply, as text
 ======================  =========================  ==============================================================
 
 Its parameters are in `PARAMETERS`. Without ``robot``, both ``tx`` and ``rx`` are ``/swarm/air``. The node also
-publishes the map, as in `swarm_consensus.ros.scenery`.
+publishes the map, as in `swarm_consensus.ros.scenery`. It signs every goal, so only programs on this computer can
+reach it, unless ``on_board`` is false.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast, get_args
 
@@ -29,12 +31,13 @@ from swarm_consensus.ground_station.client.requester import AGAIN_S, Requester
 from swarm_consensus.ground_station.fleet.record import station_link
 from swarm_consensus.network import key_files
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings
-from swarm_consensus.ros.environment import client_environment
-from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
+from swarm_consensus.ros.confinement import node_session
+from swarm_consensus.ros.environment import robot_environment
+from swarm_consensus.ros.executor import EventLoop, run_main, visit
 from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import station_radio
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.parameters import read_parameters
+from swarm_consensus.ros.reach import ON_BOARD, with_link_default
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.public import Body, Goto, OperatorStation, Ruling, Seal, desk, order, said
 from swarm_consensus.utilities.cdr import WORLD_FRAME
@@ -48,6 +51,7 @@ PARAMETERS = {
     "robot": (str, "In simulation only: the robot whose topics carry the requests"),
     **{name: (str, text) for name, text in DESCRIPTIONS.items()},
 }
+_OWN = PARAMETERS | {"on_board": ON_BOARD}  # the console shows the others too
 
 
 class GroundStation(GuardedNode):
@@ -117,8 +121,7 @@ def run(arguments: list[str]) -> None:
     """Run a ground station until SIGINT or SIGTERM."""
     from swarm_consensus.ros.scenery import publish_map  # noqa: PLC0415 - a halt command must not wait for this
 
-    with client_environment(), session(arguments):
-        given, _ = read_parameters(arguments, "ground_station", PARAMETERS)
+    with robot_environment(), node_session(arguments, _OWN, "ground_station") as (given, _):
         for name in ("scenario", "operator"):
             if not given.get(name):
                 raise SwarmError(f"parameter {name} is missing")
@@ -130,11 +133,12 @@ def run(arguments: list[str]) -> None:
         robot, swarm = given.get("robot") or "", given.get("swarm") or ""
         side = desk(Path(given["scenario"]), given["operator"], (), cast("Seal", seal), keys, swarm, robot)
         link = station_link(Path(given["scenario"]), given)
+        link = replace(link, on_board=with_link_default(given).get("on_board", False))
         node = GroundStation(side, robot, link=link)
         folder = str(key_files.folder(given.get("keys")))
         used = {"keys": folder, "swarm": side.swarm.decode(), "seal": seal, "robot": robot}
         used |= {name: getattr(link, name) for name in DESCRIPTIONS}
-        offer_parameters(node, PARAMETERS, given | used)
+        offer_parameters(node, _OWN, given | used)
         name = given["operator"]
         node.get_logger().warning(
             f"any goal published on /goal_pose is signed as {name}; 'swarm console' asks for confirmation"

@@ -29,5 +29,10 @@ class QueryTopics:
         self.connect(robot)
         self._publishers[robot].publish(frame_to_ros(question))
 
+    def reaches(self, robot: str) -> bool:
+        """Return whether a robot subscribes to the questions. One that keeps its topics on board needs the radio."""
+        self.connect(robot)
+        return bool(self._publishers[robot].get_subscription_count())
+
     def _on_message(self, data: bytes) -> None:
         self._on_page(frame_from_ros(data))

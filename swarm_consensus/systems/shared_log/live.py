@@ -21,7 +21,7 @@ from swarm_consensus.scenario.identities import simulated_key, swarm_of, trust_o
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.shared_log.layout import layout_of
-from swarm_consensus.systems.shared_log.queries import Seal, is_page_signed_by
+from swarm_consensus.systems.shared_log.queries import RADIO_ROOM, Seal, is_page_signed_by
 from swarm_consensus.systems.shared_log.query_client import QueryClient, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of
 
@@ -167,9 +167,11 @@ def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
     domain = environ.get("ROS_DOMAIN_ID") or "not set, so 0"
     discovery_range = environ.get("ROS_AUTOMATIC_DISCOVERY_RANGE") or "not set, so SUBNET"
     silent = "did not answer" if asker.known is None else "stopped answering during the transfer"
+    by_radio = " or on the radio" if asker.room == RADIO_ROOM else ""
     raise SwarmError(
-        f"{call.robot} {silent}: nothing on {reply} within {waited:g} s, though asked {asker.sent} times on {request}; "
-        f"it may be off, or have another ROS_DOMAIN_ID (here {domain}; a 'swarm run' lists its own in log.txt) "
+        f"{call.robot} {silent}: nothing on {reply} within {waited:g} s, though asked {asker.sent} times on {request}"
+        f"{by_radio}; it may be off{', out of range, on another link' if by_radio else ''}, "
+        f"or have another ROS_DOMAIN_ID (here {domain}; a 'swarm run' lists its own in log.txt) "
         f"or ROS_AUTOMATIC_DISCOVERY_RANGE (here {discovery_range})"
     )
 

@@ -10,6 +10,7 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.shared_log.live import FIRST, Call, believed, call, check, log_of, refusals, standing
     from swarm_consensus.systems.shared_log.queries import (
         RADIO_ROOM,
+        ROOM,
         Known,
         LogPage,
         LogQuestion,

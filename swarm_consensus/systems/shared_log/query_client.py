@@ -69,12 +69,12 @@ class QueryClient:
         self.lines: list[bytes] = []  # of the journal
         self.state = b""  # of the state machine
         self.refused: Counter[str] = Counter()  # rejected pages, by cause
+        self.room = room  # may change between two requests
         self.sent = 0  # requests, including retransmissions
         self._robot, self._number, self._accept, self._again = robot, number, accept, again
         self._first: QueriedSection = "state" if wanted == "log" else wanted
         self._part: QueriedSection = self._first
         self._place = 0
-        self._room = room
         self._last_sent: float | None = None  # when the current request was last sent
         self._alive: float | None = None  # time of the latest page, or of the first request
         self._incoming = Incoming()
@@ -97,7 +97,7 @@ class QueryClient:
         self._last_sent = now
         self._alive = now if self._alive is None else self._alive
         self.sent += 1
-        return pack_question(LogQuestion(self._number, self._robot, self._part, self._place, room=self._room))
+        return pack_question(LogQuestion(self._number, self._robot, self._part, self._place, room=self.room))
 
     def silence(self, now: float) -> float:
         """Return the time since the last accepted page, s."""

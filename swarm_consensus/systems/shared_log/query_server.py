@@ -106,9 +106,9 @@ class QueryServer:
             return LogPage(question.number, self._own, known, Section(answer))
         if question.part == "journal":
             lines = self._journal()
-            return LogPage(question.number, self._own, known, Lines(len(lines), _fitting(lines, place)))
+            return LogPage(question.number, self._own, known, Lines(len(lines), _fitting(lines, place, room)))
         if question.part == "log":
-            return LogPage(question.number, self._own, known, _entries(log, place))
+            return LogPage(question.number, self._own, known, _entries(log, place, room))
         going = self._snapshot(state) if question.part == "state" else self._copy(state, question, now)
         own, data = self._own, going.data[place : place + room]
         chunk = Chunk(state.term, own, own, going.index, len(going.data), going.digest, place, data, 0)
@@ -133,19 +133,19 @@ class QueryServer:
         return going
 
 
-def _entries(log: Log, place: int) -> Entries:
+def _entries(log: Log, place: int, room: int) -> Entries:
     """Return as many stored entries from an index as fit into a page."""
     before = log.term_at(place - 1) if place > 0 else -1
     if before < 0:
         return Entries(None, ())
     last = min(log.saved, place - 1 + ROOM // 4)  # an entry takes at least four bytes
-    return Entries(before, _fitting(log.between(place, last), 0) if place <= last else ())
+    return Entries(before, _fitting(log.between(place, last), 0, room) if place <= last else ())
 
 
-def _fitting(items: Sequence[Item], first: int) -> tuple[Item, ...]:
-    """Return as many items from index `first` as fit into a page."""
-    budget, end = ROOM, first
-    while end < len(items) and (size := size_of(items[end])) <= budget:
+def _fitting(items: Sequence[Item], first: int, room: int) -> tuple[Item, ...]:
+    """Return as many items from index `first` as fit into `room` bytes. The first may fill a whole page."""
+    budget, end = room, first
+    while end < len(items) and (size := size_of(items[end])) <= (ROOM if end == first else budget):
         budget -= size
         end += 1
     return tuple(items[first:end])

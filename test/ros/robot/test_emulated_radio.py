@@ -57,7 +57,9 @@ def test_frames_that_a_simulator_has_delivered_are_not_judged_again(tmp_path: Pa
 def test_only_a_real_node_emulates(ros, tmp_path, monkeypatch, capfd, pace, seal, emulate, description) -> None:
     nodes: list[robot_node.RobotNode] = []
     monkeypatch.setattr(robot_node, "serve", lambda node, *_, **__: nodes.append(node))
-    robot_node._serve(RobotParameters(world(tmp_path, loss=0.2, emulate=emulate), "a", pace, seal=seal, record=False))
+    robot_node._serve(
+        RobotParameters(world(tmp_path, loss=0.2, emulate=emulate), "a", pace, seal=seal, record=False), {}
+    )
     (node,) = nodes
     try:
         assert (node.emulator and node.emulator.description) == description

@@ -360,8 +360,8 @@ def test_a_vehicle_is_stopped_if_the_clock_is_set_back(pair: tuple[OtherEnd, Rob
 
 @pytest.mark.slow
 def test_in_real_time_the_last_command_at_shutdown_is_a_stop(domain: int, tmp_path: Path) -> None:
-    parameters = ("-p", f"scenario:={ALONE}", "-p", "robot:=rover", "-p", "pace:=clock", "-p", "seal:=none")
-    parameters += ("-p", f"storage:={tmp_path}")
+    (world := tmp_path / "armed.yaml").write_text(f"{Path(ALONE).read_text()}armed: true\n")
+    parameters = ("-p", f"scenario:={world}", "-p", "robot:=rover", "-p", "pace:=clock", "-p", "seal:=none")
     command = [sys.executable, "-m", "swarm_consensus.ros.robot.robot_node", "--ros-args", *parameters]
     with session(), subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
         tester = OtherEnd("rover", TwistStamped, CLOCK)

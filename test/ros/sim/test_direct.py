@@ -196,8 +196,9 @@ def tester(ros: int) -> Iterator[OtherSide]:
 
 
 def test_over_dds_a_tick_has_one_reply_and_cmd_vel_is_published_once_subscribed(
-    tester: OtherSide,
+    tester: OtherSide, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setenv("SWARM_SIM_SUBSCRIBERS", "tester")
     for tick in range(12):
         tester.tick(tick)
     assert [answer.tick for answer in tester.answers] == list(range(12))

@@ -24,13 +24,15 @@ from typing import Any, NamedTuple
 from dds.lab import Lab
 from dds.machines import nearest
 
+from swarm_consensus.ros.environment import on_board_variables
+
 SCRIPTS = Path(__file__).parents[2] / "dds"
 DESK = "desk"
 RATE = 20
 DOMAIN = 15
 PATIENCE_S = 120.0
 ETHERNET = 14  # bytes of header
-LINKS = {"dds": (), "on_board": ("on_board:=true",), "udp": ("link:=udp",)}  # launch arguments
+LINKS = {"dds": ("on_board:=false",), "on_board": (), "udp": ("link:=udp",)}  # launch arguments
 
 
 class Captured(NamedTuple):
@@ -117,7 +119,7 @@ class WiredFleet:
     def start(self, name: str, arguments: Sequence[str] | None = None) -> None:
         """Start a robot's driver and node, with the fleet's launch arguments or with others."""
         arguments = self.arguments if arguments is None else arguments
-        reach = {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"} if arguments else {}  # as the manual advises
+        reach = {} if "on_board:=false" in arguments else on_board_variables({})  # as on_board.launch.py does
         place = ["0", str(2.5 * self.names.index(name)), str(self.folder / f"{name}.track")]
         self.launch(name, f"{name}_base", [str(SCRIPTS / "base.py"), name, *place], **reach)
         self.start_node(name, arguments)

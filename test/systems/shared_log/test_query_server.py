@@ -16,6 +16,7 @@ from swarm_consensus.agreement.raft.messages import COMMAND, Chunk, Entry, Saved
 from swarm_consensus.agreement.raft.replication import Incoming
 from swarm_consensus.agreement.raft.settings import LARGEST_MESSAGE, Settings
 from swarm_consensus.agreement.raft.state import State
+from swarm_consensus.network.frame import MTU
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.systems.shared_log import queries as asking
 from swarm_consensus.systems.shared_log.log_node import LogConfig
@@ -62,6 +63,14 @@ def asked(robot: QueryServer, part: QueriedSection, place: int, now: float = 0.0
 
 def commands(count: int, size: int = 40) -> list[Entry]:
     return [Entry(2, COMMAND, bytes([k % 256]) * size) for k in range(count)]
+
+
+@pytest.mark.parametrize("size", [40, LARGEST_MESSAGE])
+@pytest.mark.parametrize("part", ["log", "journal"])
+def test_a_page_for_the_radio_fits_into_a_packet_and_is_not_empty(part: QueriedSection, size: int) -> None:
+    robot = query_server(standing(commands(200, size)), [bytes(size)] * 200)
+    data = robot.answer(pack_question(LogQuestion(5, OWN, part, 1, room=asking.RADIO_ROOM)), 0.0)
+    assert size < len(data) <= MTU
 
 
 def test_of_an_empty_log_there_is_a_snapshot_and_nothing_behind_it() -> None:

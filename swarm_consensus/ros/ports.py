@@ -1,0 +1,42 @@
+"""The UDP ports on which the participants of a ROS domain listen on this machine, as the kernel lists them."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import suppress
+from dataclasses import dataclass
+from ipaddress import IPv4Address
+from pathlib import Path
+
+_FIRST, _PER_DOMAIN = 7400, 250  # RTPS 2.5, section 9.6.2.4
+_FIRST_UNICAST = 10  # offset within a domain's ports
+
+
+@dataclass(frozen=True, slots=True)
+class Listener:
+    """One socket."""
+
+    address: IPv4Address
+    port: int
+    inode: int
+
+
+def listeners(domain: int) -> set[Listener]:
+    """Return the sockets on a domain's unicast ports. Each participant has at least one."""
+    first = _FIRST + _PER_DOMAIN * domain
+    found = set()
+    for line in Path("/proc/thread-self/net/udp").read_text(encoding="ascii").splitlines()[1:]:
+        fields = line.split()
+        address, port = (int(each, 16) for each in fields[1].split(":"))
+        if first + _FIRST_UNICAST <= port < first + _PER_DOMAIN:
+            found.add(Listener(IPv4Address(address.to_bytes(4, sys.byteorder)), port, int(fields[9])))
+    return found
+
+
+def own_listeners(domain: int) -> set[Listener]:
+    """Return those of the `listeners` that belong to this process."""
+    own = set()
+    for descriptor in Path("/proc/self/fd").glob("*"):
+        with suppress(OSError):  # it was closed meanwhile
+            own.add(str(descriptor.readlink()))
+    return {each for each in listeners(domain) if f"socket:[{each.inode}]" in own}

@@ -1,0 +1,70 @@
+"""A simulation beside a real vehicle's driver on the same computer."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from geometry_msgs.msg import TwistStamped
+from rclpy.node import Node
+from ros.fakes import orders
+
+from swarm_consensus.cli import main
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.messages import TickInput
+from swarm_consensus.ros.environment import UNICAST, profile_variable
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.robot.foreign_subscribers import VARIABLE
+from swarm_consensus.ros.sim.simulated_robot import simulated_node
+
+BASE = """
+import os, sys, rclpy
+from geometry_msgs.msg import TwistStamped
+rclpy.init()
+node = rclpy.create_node("base")
+node.create_subscription(TwistStamped, "/rover/cmd_vel", print, 1)
+print("ready", flush=True)
+sys.stdin.read()
+os._exit(0)
+"""
+
+
+@contextmanager
+def subscriber(name: str) -> Iterator[None]:
+    node = Node(name, start_parameter_services=False)
+    node.create_subscription(TwistStamped, "/r0/cmd_vel", print, CLOCK.command)
+    try:
+        yield
+    finally:
+        node.destroy_node()
+
+
+def test_a_simulated_robot_ends_when_a_driver_appears(ros: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv(VARIABLE, "logger, plotter")
+    robot, stops = simulated_node(Agent(orders()), "clock"), []
+    monkeypatch.setattr(robot, "stop", lambda: stops.append(True))
+    try:
+        with subscriber("world"), subscriber("_ros2cli_77"), subscriber("ros_gz_bridge"), subscriber("plotter"):
+            robot._tick(TickInput(1, None, ()))
+            with subscriber("base"), pytest.raises(SwarmError, match=f"/base subscribes.*{VARIABLE}=base"):
+                robot._tick(TickInput(2, None, ()))
+        assert stops == [True]
+    finally:
+        robot.destroy_node()
+
+
+@pytest.mark.slow
+def test_a_run_does_not_start_beside_a_driver(domain: int, tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+    usual = os.environ | {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST", profile_variable(): str(UNICAST)}
+    command = [sys.executable, "-c", BASE]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=usual) as base:
+        assert base.stdout.readline() == b"ready\n"
+        options = "--transport dds --processes one --physics kinematic --duration 1"
+        assert main(["run", "alone", *options.split(), "--out", str(tmp_path / "run")]) == 2
+    assert "/base subscribes to /rover/cmd_vel" in " ".join(capfd.readouterr().err.split())
