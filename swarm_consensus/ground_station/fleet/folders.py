@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -51,6 +51,10 @@ _NO_DISPATCHER = (
 _ONE_RECEIVER = (
     "peers lists addresses, so only one program on each computer gets the frames: run the gateway and the console on "
     "another one than those of agreement.computers, or use multicast or broadcast"
+)
+_UPGRADED = (
+    "the folders get the defaults of this release: robots need signed orders, and keep their ROS topics on board; stop "
+    "all robots, copy their folders, and only then start them. CHANGELOG.md has the upgrade steps"
 )
 _REDERIVED = (
     "vehicles.{} may get other margins than the deployed robots have: stop all robots, copy their folders, and only "
@@ -102,9 +106,8 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     notes += [*emulation_warnings(scenario), *navigation_notes, *_driver_notes(robots, how)]
     if computer_names(scenario) and is_unicast(how):
         notes.append(_ONE_RECEIVER)
-    if (out / GROUND / WORLD).exists() and (folder_version(out / GROUND / WORLD) or DERIVED_SINCE) < DERIVED_SINCE:
-        kept = {name: CAUTIOUS[each.kind] for name, each in scenario.vehicles.items() if each.like is None}
-        notes += [_REDERIVED.format(name, preset) for name, preset in kept.items()]
+    if (out / GROUND / WORLD).exists():
+        notes += _upgrade_notes(scenario, folder_version(out / GROUND / WORLD))
     if before is not None:
         text = _continued(text, world, before, notes)
     sources = {name: os.path.relpath(file, out.resolve()) for name, file in modules.files.items()}
@@ -113,6 +116,16 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     if dispatcher_of(scenario) and not made.dispatcher and dispatcher_of(scenario) not in made.elsewhere:
         notes.append(_NO_DISPATCHER)
     return replace(made, modules=modules, warnings=tuple(f"{world}: {note}" for note in notes))
+
+
+def _upgrade_notes(scenario: Scenario, version: int | None) -> Iterator[str]:
+    """Yield what changes for the robots of a fleet whose folders had this version."""
+    if is_migrated(version):
+        yield _UPGRADED
+    if version is not None and version < DERIVED_SINCE:
+        for name, vehicle in scenario.vehicles.items():
+            if vehicle.like is None:
+                yield _REDERIVED.format(name, CAUTIOUS[vehicle.kind])
 
 
 def _checked_navigation(scenario: Scenario, robots: Sequence[PlacedRobot], how: Starting) -> list[str]:

@@ -73,6 +73,11 @@ KillSignal=SIGINT
 KillMode=mixed
 Restart=on-failure
 RestartSec=1
+# restarts a node that hangs: this bounds its start, and the running node shortens it
+WatchdogSec=120
+NotifyAccess=all
+# as for a stop, so that a driver can land its vehicle
+WatchdogSignal=SIGINT
 
 [Install]
 WantedBy=multi-user.target

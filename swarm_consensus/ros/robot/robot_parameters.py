@@ -27,6 +27,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Sealing, Secrets, Trust
 from swarm_consensus.robot.sortie.local_orders import may_rejoin
+from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.assumed_brakes import on_hardware
 from swarm_consensus.scenario.checks.emulation import emulated_radio
@@ -107,7 +108,7 @@ PARAMETERS = {
     "nav2_namespace": (str, "Namespace of Nav2's servers, such as /; default: the robot's"),
     "use_covariance": (bool, "Whether the position error in the covariance of odom or amcl_pose widens the margins"),
     **{name: (str, text) for name, text in DESCRIPTIONS.items()},
-    "on_board": (bool, "Whether only frames leave this computer, and no ROS topic or service; default: true with udp"),
+    "on_board": ON_BOARD,
 }
 
 
