@@ -341,7 +341,7 @@ def site(starts: Sequence[Sequence[float]], goals: Sequence[Sequence[float]] = (
         "altitude_m": [1.5, 10],
         "origin": {"latitude_deg": ORIGIN.latitude, "longitude_deg": ORIGIN.longitude, "altitude_m": ORIGIN.altitude},
         "radio": {"range_m": 90 if goals else 60},
-        "vehicles": {"copter": {"kind": "multirotor", "like": "copter_450"} | vehicle},
+        "vehicles": {"copter": {"kind": "multirotor", "like": "copter_450", "braking_m_s2": 2.9} | vehicle},
         "robots": [
             {"name": name, "vehicle": "copter", "position_m": list(start)}
             for name, start in zip(names, starts, strict=True)

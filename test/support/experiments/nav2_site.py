@@ -35,25 +35,35 @@ def nav2_site(count: int, size: int = 3, **keys: Any) -> dict[str, Any]:
         {"name": name, "at_m": [side * (_EDGE - RADIUS - 0.15), y], "heading_rad": math.pi * (side < 0), **pose}
         for name, (side, y) in STATIONS.items()
     ]
-    return {
-        "file_version": 1,
-        "name": "two_rooms",
-        "bounds_m": [[-6, -3.5], [6, 3.5]],
-        "obstacles": [{"polygon_m": each} for each in WALLS],
-        "places": places,
-        "zones": [
-            {"name": "door", "polygon_m": DOOR, "capacity": 1},
-            {"name": "slow", "polygon_m": SLOW_ZONE, "speed_m_s": SLOW},
-        ],
-        "vehicles": {
-            "cart": {"kind": "rover", "like": "turtlebot", "radius_m": RADIUS, "speed_m_s": SPEED, "tracking_m": 0.12}
-        },
-        "robots": [{"name": name, "vehicle": "cart", "position_m": list(at)} for name, at in STARTS.items()][:size],
-        "radio": {"range_m": 30},
-        "control": {"rate_hz": 10},
-        "agreement": {},
-        "mission": {"behaviour": "tasks"},
-        "tasks": orders(count),
-        "expect": {"contacts": 0},
-        "duration_s": 1800,
-    } | keys
+    return (
+        {
+            "file_version": 1,
+            "name": "two_rooms",
+            "bounds_m": [[-6, -3.5], [6, 3.5]],
+            "obstacles": [{"polygon_m": each} for each in WALLS],
+            "places": places,
+            "zones": [
+                {"name": "door", "polygon_m": DOOR, "capacity": 1},
+                {"name": "slow", "polygon_m": SLOW_ZONE, "speed_m_s": SLOW},
+            ],
+            "vehicles": {
+                "cart": {
+                    "kind": "rover",
+                    "like": "turtlebot",
+                    "radius_m": RADIUS,
+                    "speed_m_s": SPEED,
+                    "tracking_m": 0.12,
+                }
+                | {"braking_m_s2": 0.9}  # the preset's, which a real node assumes only up to the preset's speed
+            },
+            "robots": [{"name": name, "vehicle": "cart", "position_m": list(at)} for name, at in STARTS.items()][:size],
+            "radio": {"range_m": 30},
+            "control": {"rate_hz": 10},
+            "agreement": {},
+            "mission": {"behaviour": "tasks"},
+            "tasks": orders(count),
+            "expect": {"contacts": 0},
+            "duration_s": 1800,
+        }
+        | keys
+    )
