@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from hashlib import blake2b
 
@@ -152,7 +152,10 @@ def _scan_problems(stats: ScanStats, model: ScannerModel) -> Iterator[tuple[str,
 
 def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if not measured.takers:
-        text = "cmd_vel has no subscriber: start the vehicle's driver, or set the topic (cmd_vel:=...)"
+        text = (
+            "cmd_vel has no subscriber: start the vehicle's driver, or set the topic (cmd_vel:=...);"
+            " a driver on another computer or behind a discovery server needs on_board:=false"
+        )
         yield Problem("commands", text)
     elif measured.commands not in measured.takers:
         given, taken = measured.commands.rpartition("/")[2], measured.takers[0].rpartition("/")[2]
@@ -163,8 +166,15 @@ def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         taken = " and ".join(each.rpartition("/")[2] for each in measured.takers)
         text = f"cmd_vel is a {given}, but has subscribers for {taken}"
         yield Problem("commands", f"{text}: make sure that the driver takes a {given}, or set stamped", red=False)
-    for rival in measured.rivals:
-        yield Problem("commands", f"{rival} also commands the vehicle: stop it before this robot moves", red=False)
+    yield from (Problem("commands", text) for text in command_conflicts(measured.rivals, measured.misread))
+
+
+def command_conflicts(rivals: Iterable[str], misread: str) -> Iterator[str]:
+    """Yield why the vehicle may not do what its node commands. The arguments are as in `Readiness`."""
+    for rival in rivals:
+        yield f"{rival} also commands the vehicle, past the safety filter: end it, or remap its cmd_vel to cmd_vel_in"
+    if misread:
+        yield misread
 
 
 def _battery(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:

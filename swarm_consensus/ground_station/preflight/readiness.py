@@ -106,6 +106,7 @@ class Readiness(msgspec.Struct, frozen=True):
     nav2: Nav2Stats | None = None  # None: the node itself drives
     gnss_time: GnssTime | None = None  # None: no driver reports it
     speed_warning: str = ""  # how assumed brakes concern its speed limit
+    misread: str = ""  # why the driver may read the commands in another frame
 
 
 encode = msgspec.json.Encoder().encode

@@ -23,13 +23,14 @@ from sensor_msgs.msg import BatteryState
 from std_msgs.msg import String
 
 from swarm_consensus.errors import UNREADABLE, SwarmError
+from swarm_consensus.ros.confinement import node_session
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
-from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.executor import EventLoop, run_main
 from swarm_consensus.ros.parameter_services import offer_parameters
-from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import TEXTS
+from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario.roster import is_listed
@@ -64,6 +65,7 @@ PARAMETERS = {
     "level": (bool, "True (default): altitude is above the ground under the vehicle; false: from sea level"),
     "camera": (bool, "True (default): the autopilot triggers the camera; false: your own program does"),
     "time_socket": (str, "Socket of a chrony reference clock, which gets the autopilot's GNSS time; default: none"),
+    "on_board": ON_BOARD,
 }
 
 
@@ -213,9 +215,7 @@ def _backup(given: Mapping[str, Any], robot: str) -> Path:
 
 def run(arguments: list[str]) -> None:
     """Drive one vehicle until a signal arrives. The autopilot then stops the vehicle by itself."""
-    with session(arguments):
-        given, namespace = read_parameters(arguments, "mavlink", PARAMETERS)
-        given |= read_parameters(arguments, "mavlink_node", PARAMETERS)[0]  # a parameter file may use either name
+    with node_session(arguments, PARAMETERS, "mavlink", "mavlink_node") as (given, namespace):
         dialect()
         robot, task = load_task(given, namespace)
         with single_instance(f"the driver of {robot}"):

@@ -24,7 +24,13 @@ from sensor_msgs.msg import BatteryState
 
 from swarm_consensus import __version__, compiled
 from swarm_consensus.agreement.folder_disk import FOLDER
-from swarm_consensus.ground_station.preflight.checks import checks_of, digest, problems, reason_to_wait
+from swarm_consensus.ground_station.preflight.checks import (
+    checks_of,
+    command_conflicts,
+    digest,
+    problems,
+    reason_to_wait,
+)
 from swarm_consensus.ground_station.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.ground_station.preflight.readiness import GnssTime, Nav2Stats, Readiness, encode, gnss_time_of
@@ -33,16 +39,16 @@ from swarm_consensus.ground_station.relay.forwarder import ReportForwarder
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.link.radio_link import RadioLink
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.reports import compress
 from swarm_consensus.ros.robot.battery import BatteryReader
+from swarm_consensus.ros.robot.command_watch import CommandWatch
 from swarm_consensus.ros.robot.commands import driver_types
 from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import read_numbers
-from swarm_consensus.utilities.cdr import ODOMETRY
+from swarm_consensus.utilities.cdr import ODOMETRY, WORLDS
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator
@@ -57,7 +63,7 @@ FIRST = "running the preflight checks"  # status until the first result
 
 
 class PreflightProbe:
-    """Keeps a robot from moving until its on-board preflight checks pass.
+    """Keeps a robot from moving until its on-board preflight checks pass, and while its commands have a conflict.
 
     After that it measures only while ``preflight`` has a subscriber, such as `swarm preflight` or ``ros2 topic echo``.
     `steady` is a monotonic clock in s. With `simulated` time, the system clock need not be synchronised.
@@ -107,6 +113,7 @@ class PreflightProbe:
         self._next = 0.0  # s, earliest time of the next report
         self._ready = False
         self._commands = node.resolve_topic_name("cmd_vel")
+        self._watch = CommandWatch(node, self._commands, params.cmd_vel_frame in WORLDS, steady)
         self._publisher = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
         agent.unready = FIRST
         self._subscribe()
@@ -139,6 +146,8 @@ class PreflightProbe:
         subscribed = is_called or self._publisher.get_subscription_count() > 0
         if self._battery_due is None and self._node.count_publishers(self._battery_topic):
             self._battery_due = self._steady() + BATTERY_WAIT_S
+        if self._ready:
+            self._agent.unready = next(command_conflicts(self._watch.rivals(), self._watch.frame_fault()), "")
         if not self._subscriptions:
             if subscribed:
                 self._subscribe()
@@ -158,11 +167,8 @@ class PreflightProbe:
     def _measured(self) -> Readiness:
         node, agent = self._node, self._agent
         now, own = self._now(), (node.get_name(), node.get_namespace())
-        publishers = [
-            each for each in node.get_publishers_info_by_topic(self._commands) if each.node_name != deadman.NAME
-        ]
+        publishers = node.get_publishers_info_by_topic(self._commands)
         mine = [each.topic_type for each in publishers if (each.node_name, each.node_namespace) == own]
-        others = [each for each in publishers if (each.node_name, each.node_namespace) != own]
         sensed, heard = agent.sensed, [*agent.neighbours.heard]
         heard += [robot for robot in agent.config.computers if agent.neighbours.lease.last[robot] >= 0]
         fingerprint, frames = agent.config.fingerprint, self._frames
@@ -184,7 +190,8 @@ class PreflightProbe:
             heading=0.0 if sensed is None else heading_of(sensed.orientation),
             commands=mine[0] if mine else "",
             takers=tuple(sorted(set(driver_types(node, self._commands)))),
-            rivals=tuple(sorted(f"{each.node_namespace.rstrip('/')}/{each.node_name}" for each in others)),
+            rivals=self._watch.rivals(),
+            misread=self._watch.frame_fault(),
             charge=self._charge,
             battery_pending=self._battery_due is not None and self._steady() < self._battery_due,
             driver=self._driver,
