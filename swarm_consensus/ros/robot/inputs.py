@@ -129,7 +129,6 @@ class DriverSettings:
 
     world_frame: str = ""  # the name of the world frame, instead of the usual ones
     battery_full: float = 0.0  # `percentage` of a full battery, 1 or 100; 0: detect it
-    bound: float = math.inf  # m, assumed bound on the distance between the body and its odometry
     simulated: bool = False  # a lockstep simulation provides a simulated driver
     scan_frames: tuple[str, ...] = ()  # by scanner: a frame that is at the world file's mounting pose
     needs_frame: bool = False  # odometry must name its frame, since no start position reveals a wrong one
