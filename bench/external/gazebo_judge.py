@@ -78,7 +78,7 @@ class Judge(Node):
     """
 
     def __init__(self, scenario: Scenario, gazebo: GazeboNode, folder: Path, unfiltered: bool) -> None:
-        super().__init__("judge", start_parameter_services=False)
+        super().__init__("judge_recorder", start_parameter_services=False)
         robots = place(scenario, np.random.default_rng(0))
         self.folder, self.names, self.model = folder, [robot.name for robot in robots], robots[0].model
         self.period, self.time = 1.0 / scenario.control.rate_hz, 0.0  # s
