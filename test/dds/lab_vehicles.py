@@ -1,6 +1,7 @@
 """Stand-ins for a lab's vehicles: ``lab_vehicles.py KIND NAME:X:Y...``, in a folder to which it writes ``track``.
 
-``turtlebots``: turtlebot3_node 2.3.6 on Jazzy, and vrpn_mocap 700c556. A robot named in a file ``hidden`` has no poses.
+``turtlebots``: their bodies, and vrpn_mocap 700c556. A robot named in a file ``hidden`` has no poses.
+``driver``: turtlebot3_node 2.3.6 on Jazzy, on a robot's computer. A file on the desk stands for its motors' cable.
 ``crazyflies``: the C++ server of Crazyswarm2 f6154e2, which needs its package crazyflie_interfaces.
 ``ideal``: bodies that follow ``cmd_vel`` at once and publish ``odom`` in the world frame; X:Y:Z makes a multirotor.
 
@@ -44,19 +45,10 @@ def fill(pose: Any, position: np.ndarray, heading: float) -> None:
     pose.orientation.z, pose.orientation.w = math.sin(0.5 * heading), math.cos(0.5 * heading)
 
 
-class IdealBody:
-    """Keeps a command for 0.25 s."""
-
-    def __init__(self, node: Node, name: str, start: list[float]) -> None:
+class Body:
+    def __init__(self, node: Node, start: list[float]) -> None:
         self.position, self.heading = np.array([*start, 0.0][:3]), 0.0
-        self._node, self._command, self._told = node, Twist(), -math.inf
-        self._odometry = node.create_publisher(Odometry, f"/{name}/odom", 10)
-        self._stepped = time.monotonic()
-        node.create_subscription(TwistStamped, f"/{name}/cmd_vel", self._on_command, 10)
-        node.create_timer(STEP, self._step)
-
-    def _on_command(self, message: TwistStamped) -> None:
-        self._command, self._told = message.twist, time.monotonic()
+        self._node, self._stepped = node, time.monotonic()
 
     def _move(self, twist: Twist, period: float) -> None:
         self.heading += period * twist.angular.z
@@ -68,6 +60,20 @@ class IdealBody:
         before, self._stepped = self._stepped, time.monotonic()
         return self._stepped - before
 
+
+class IdealBody(Body):
+    """Keeps a command for 0.25 s."""
+
+    def __init__(self, node: Node, name: str, start: list[float]) -> None:
+        super().__init__(node, start)
+        self._command, self._told = Twist(), -math.inf
+        self._odometry = node.create_publisher(Odometry, f"/{name}/odom", 10)
+        node.create_subscription(TwistStamped, f"/{name}/cmd_vel", self._on_command, 10)
+        node.create_timer(STEP, self._step)
+
+    def _on_command(self, message: TwistStamped) -> None:
+        self._command, self._told = message.twist, time.monotonic()
+
     def _step(self) -> None:
         message = Odometry()
         message.twist.twist = self._command if time.monotonic() - self._told < 0.25 else Twist()
@@ -77,21 +83,40 @@ class IdealBody:
         self._odometry.publish(message)
 
 
-class TurtleBot(IdealBody):
-    """Has no command timeout, and its odometry begins at zero. Its wheels saturate."""
+class TurtleBotDriver(IdealBody):
+    """Has no command timeout. Its odometry begins at zero, and does not follow the body."""
 
-    def __init__(self, node: Node, name: str, start: list[float]) -> None:
-        super().__init__(node, name, start)
-        self._name, self._start, self._wheels = name, self.position, np.zeros(2)
-        self._rng = np.random.default_rng(0)
-        self._poses = node.create_publisher(PoseStamped, f"/vrpn_mocap/{name}/pose", qos_profile_sensor_data)
+    def __init__(self, node: Node, name: str, _: list[float]) -> None:
+        super().__init__(node, name, [0.0, 0.0])
+        self._name, self._cable = name, Path(os.environ["HOMES"], "desk", f"{name}.wheels")
         battery = node.create_publisher(BatteryState, f"/{name}/battery_state", 10)
         node.create_timer(0.5, partial(battery.publish, BatteryState(percentage=87.0, present=True)))
+
+    def _on_command(self, message: TwistStamped) -> None:
+        self._cable.with_suffix(".new").write_text(f"{message.twist.linear.x} {message.twist.angular.z}")
+        self._cable.with_suffix(".new").replace(self._cable)
+
+    def _step(self) -> None:
+        message = Odometry(child_frame_id=f"{self._name}/base_footprint")
+        message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), f"{self._name}/odom"
+        fill(message.pose.pose, self.position, self.heading)
+        self._odometry.publish(message)
+
+
+class TurtleBot(Body):
+    """Follows the last command of its driver. Its wheels saturate."""
+
+    def __init__(self, node: Node, name: str, start: list[float]) -> None:
+        super().__init__(node, start)
+        self._name, self._cable, self._wheels = name, Path(f"{name}.wheels"), np.zeros(2)
+        self._rng = np.random.default_rng(0)
+        self._poses = node.create_publisher(PoseStamped, f"/vrpn_mocap/{name}/pose", qos_profile_sensor_data)
         node.create_timer(0.02, self._capture)
 
     def _capture(self) -> None:
-        period, turn = self._elapsed(), HALF_AXLE_M * self._command.angular.z
-        wanted = np.clip(self._command.linear.x + np.array([-turn, turn]), -WHEEL_M_S, WHEEL_M_S)
+        forward, yaw_rate = map(float, self._cable.read_text().split()) if self._cable.exists() else (0.0, 0.0)
+        period, turn = self._elapsed(), HALF_AXLE_M * yaw_rate
+        wanted = np.clip(forward + np.array([-turn, turn]), -WHEEL_M_S, WHEEL_M_S)
         self._wheels += (wanted - self._wheels) * min(period / LAG_S, 1.0)
         twist = Twist()
         twist.linear.x, twist.angular.z = self._wheels.mean(), np.diff(self._wheels)[0] / (2.0 * HALF_AXLE_M)
@@ -102,12 +127,6 @@ class TurtleBot(IdealBody):
         message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), "world"
         fill(message.pose, self.position + self._rng.normal([0.0, 0.0, 0.19], NOISE_M), self.heading)
         self._poses.publish(message)
-
-    def _step(self) -> None:
-        message = Odometry(child_frame_id=f"{self._name}/base_footprint")
-        message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), f"{self._name}/odom"
-        fill(message.pose.pose, self.position - self._start, self.heading)
-        self._odometry.publish(message)
 
 
 class ServedCrazyflie(Crazyflie):
@@ -176,7 +195,7 @@ def write_track(bodies: dict[str, Any]) -> None:
 def main(kind: str, *starts: str) -> None:
     rclpy.init()
     node = Node("crazyflie_server" if kind == "crazyflies" else kind, start_parameter_services=False)
-    make = {"ideal": IdealBody, "turtlebots": TurtleBot, "crazyflies": ServedCrazyflie}[kind]
+    make = {"ideal": IdealBody, "turtlebots": TurtleBot, "driver": TurtleBotDriver, "crazyflies": ServedCrazyflie}[kind]
     bodies = {name: make(node, name, [*map(float, at)]) for name, *at in (each.split(":") for each in starts)}
     if kind == "crazyflies":
         node.create_service(SetParameters, "~/set_parameters", partial(select_controller, bodies))

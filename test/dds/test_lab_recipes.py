@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shutil
+import sys
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -23,6 +24,14 @@ PAGE = (ROOT / "docs" / "how-to" / "lab.md").read_text(encoding="utf-8")
 EXAMPLES = ROOT / "examples" / "lab"
 WORLDS = ("five_crazyflies.yaml", "turtlebots.yaml")
 ORDER = "cd fleet/ground-station; swarm command {} --operator ada --scenario world.yaml --keys keys"
+BRINGUP = f"""
+from launch import LaunchDescription
+from launch.actions import ExecuteProcess
+from launch.substitutions import LaunchConfiguration
+def generate_launch_description():
+    driver = ["{sys.executable}", "{ROOT}/test/dds/lab_vehicles.py", "driver", LaunchConfiguration("namespace")]
+    return LaunchDescription([ExecuteProcess(cmd=driver, output="screen")])
+"""
 needs_ros2 = pytest.mark.skipif(shutil.which("ros2") is None, reason="ros2 is not on the path")
 
 
@@ -94,6 +103,10 @@ def test_turtlebots_gather_by_motion_capture_and_one_that_is_hidden_stops(tmp_pa
         assert site.do(DESK, command("swarm fleet make turtlebots"), "make") == 0, site.told()
         for robot in robots:
             assert site.do(DESK, command("rsync").replace("rover_1", robot), "copy") == 0, site.told()
+            (tmp_path / robot / "robot.launch.py").write_text(BRINGUP)
+            bringup = command("ros2 launch swarm_consensus on_board.launch.py package:=turtlebot3")
+            bringup = bringup.replace("package:=turtlebot3_bringup", "").replace("rover_1", robot)
+            site.start(robot, f"exec {bringup}", f"{robot}_base")
             site.start(robot, f"exec {command('sh mission')}", robot)
         assert "4 of 6 directed links up" in check_and_arm(site)  # the outer two are 3.2 m apart
         site.until(lambda: site.positions()[-1, 0, 0] > robots["rover_1"][0] + 0.1)
@@ -105,4 +118,6 @@ def test_turtlebots_gather_by_motion_capture_and_one_that_is_hidden_stops(tmp_pa
         (tmp_path / DESK / "hidden").unlink()
         site.until(lambda: np.abs(pdist(site.positions()[-1]) - 0.8).max() < 0.15)  # the law's triangle
         assert site.least_distance() > 2.0 * presets()["turtlebot3"].radius
+        assert site.do(DESK, "ROS_STATIC_PEERS=10.77.0.2 ros2 topic list --no-daemon --spin-time 5", "topics") == 0
+        assert "cmd_vel" not in site.log("topics").read_text()
         assert site.do(DESK, ORDER.format("halt"), "halt") == 0, site.told()
