@@ -193,6 +193,15 @@ def test_deadman_is_neither_a_base_nor_a_competing_controller(probe: Any) -> Non
     assert checks(node)["commands"].startswith("/r0/teleop also commands the vehicle")
 
 
+def test_a_robot_stops_while_another_node_publishes_its_commands(probe: Any) -> None:
+    _, node, agent = probe
+    node.others, node.takes, node.beside = False, [STAMPED], ["teleop"]
+    for rivals in (["teleop"], [], ["teleop"], []):  # before its start, and after it
+        node.beside = rivals
+        drive(node, 4.0)
+        assert agent.unready.startswith("/r0/teleop also commands the vehicle") if rivals else not agent.unready
+
+
 def test_low_battery_that_reported_before_anybody_asked_fails_preflight(probe: Any) -> None:
     _, node, _ = probe
     node.takes, node.batteries = [STAMPED], 1
