@@ -248,6 +248,7 @@ class MotionGuidance:
             constraints.add_stop(stop)
         speed = max(self._perception.setpoint_limit(min(self._tracking.speed, shield.filter.speed)), 1e-3)
         through.begin(now.tick, pose, shield.setpoint, body.rest_point, speed, shield.filter.margin)
+        through.is_close = shield.filter.is_close
         passed = through.filtered(command, constraints)
         decision.active = self._perception.noted(tuple(through.active), spatial(command.linear))
         if passed is None:

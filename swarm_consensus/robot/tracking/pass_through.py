@@ -39,6 +39,7 @@ _OUTRUN: Final = 1.3  # speed limits that a stopping point may reach for a momen
 _TURN_GAIN: Final = 2.5  # 1/s
 _SPEED: Final = Limit("speed")
 _TRACKING: Final = Limit("tracking")
+_SIDES: Final = ("corridor", "obstacle", "fence")  # the kinds of constraint that form a corridor or a passage
 
 
 class Passed:
@@ -56,6 +57,9 @@ class PassThrough:
     ----------
     active
         The constraints that changed the last command.
+    is_close
+        Set it while a rover is in an approach corridor or a passage. It then has no room to get past what is in its
+        way, so it waits on its arc, and turns only to follow the sides.
     """
 
     def __init__(self, config: AgentConfig, traits: Traits) -> None:
@@ -69,6 +73,7 @@ class PassThrough:
         self._tick = -1
         self._constraints = Constraints(2, 0.0)
         self.active: list[Limit] = []
+        self.is_close = False
         self._heading = 0.0
         self._speed = 0.0
         self._bound = 0.0
@@ -179,7 +184,8 @@ class PassThrough:
         """Return the yaw rate of a rover whose arc is blocked, rad/s: along a constraint that it meets at a slant."""
         x, y, _ = _rotated(forward, 0.0, 0.0, self._heading)
         free = self._constraints.nearest(x, y, 0.0)
-        if norm(free.x, free.y) < _GLANCING * abs(forward):
+        must_wait = self.is_close and any(row.limit.kind not in _SIDES for row in free.rows)
+        if must_wait or norm(free.x, free.y) < _GLANCING * abs(forward):
             return turn
         angle = math.atan2(x * free.y - y * free.x, x * free.x + y * free.y)
         if not free.rows:  # only the turn leads into a constraint
