@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import cmath
-import json
 import math
 from dataclasses import replace
 from typing import Any
@@ -12,74 +11,25 @@ import numpy as np
 import pytest
 import shapely
 from experiments.rectangles import AMR, BLIND, LENGTH, WIDTH, NarrowSite, driven
+from gated_rover import PERIOD, STEP, GatedRover
 
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry, TickInput, VelocityCommand
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.safety.body.momentum import Momentum
-from swarm_consensus.safety.body.rule import BodyRule
-from swarm_consensus.safety.body.shape import HEADING_ERROR, NOISE, BodyShape, Travel, corners_at, outline_at
-from swarm_consensus.safety.clearances import turning_clearance
+from swarm_consensus.safety.body.shape import HEADING_ERROR, NOISE, BodyShape, Travel, corners_at
 from swarm_consensus.safety.corridor import ApproachCorridor
-from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.sensing.outline import SCAN, UNSEEN
-from swarm_consensus.safety.sensing.scan import Scan, cleaned
-from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.physics.inertia import RoverResponse
-from swarm_consensus.simulation.rays import Fan, Outlines
 
-FOOTPRINT, PERIOD, STEP = (LENGTH, WIDTH), 0.1, 0.02  # m, s, s
-
-
-class GatedRover:
-    """The gate alone, and a true vehicle in a dead-end aisle along the x axis, from 0 to 2.9 m and 0.9 m wide."""
-
-    def __init__(self, vehicle: dict[str, Any] = BLIND, position: complex = 1.5, heading: float = 0.0) -> None:
-        self.site = NarrowSite("dead end", known="scanner" not in vehicle)
-        self.site.turn = 1.0
-        scenario = parse(json.dumps(self.site.world(vehicle)), "aisle")
-        self.config: AgentConfig = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
-        self.polygons = [each.polygon_m for each in scenario.obstacles]
-        self.rule = BodyRule(self.config, turning_clearance(self.config), uses_passages=True)
-        self.gate = CommandGate(self.config, self.rule)
-        self.corridor: ApproachCorridor | None = None
-        self.response = RoverResponse(self.config.vehicle, STEP)
-        self.position, self.heading, self.tick = complex(position), heading, 0
-
-    def look(self, error: complex = 0.0, turned: float = 0.0, *, scans: bool = True, longer: float = 0.0) -> None:
-        """Begin a tick with errors of the position, m, the heading, rad, and the ranges, m."""
-        self.tick += 1
-        seen, found = self.position + error, []
-        for model in self.config.vehicle.scanners * scans:
-            fan = Fan(self.position, self.heading - math.pi, math.tau / 360, 360)
-            Outlines(self.polygons).add_to(fan, 12.0, np.ones(len(self.polygons), dtype=bool))
-            pose = (seen.real, seen.imag, 0.2), self.heading
-            scan = Scan(0, PERIOD * self.tick, fan.ranges + longer, *pose, -math.pi, math.tau / 360)
-            found.append(cleaned(scan, model))
-        self.rule.momentum.observe(*self.response.velocity, 0.0)
-        self.rule.observe((seen, self.heading + turned), found, 0.0)
-        self.rule.update(RobotPlace(seen.real, seen.imag, 0.0), turning_clearance(self.config), self.corridor, False)
-        self.gate.open(self.tick, self.rule.speed)
-
-    def drive(self, speed: float, yaw_rate: float, duration: float = PERIOD) -> float:
-        """Keep what the gate passes of a command, and return the least gap to the walls meanwhile, m."""
-        share, bodies = self.gate.let_through((speed, 0.0, 0.0), yaw_rate, self.tick), []
-        for _ in range(round(duration / STEP)):
-            way, turn = self.response.advance(share * speed, share * yaw_rate)
-            self.position += cmath.rect(way, self.heading + 0.5 * turn)
-            self.heading += turn
-            bodies.append(outline_at(FOOTPRINT, self.position, self.heading))
-        return float(shapely.distance(bodies, shapely.MultiPolygon([(each, []) for each in self.polygons])).min())
+FOOTPRINT = (LENGTH, WIDTH)  # m
 
 
 def test_the_sweep_contains_the_body_for_any_order_of_driving_and_turning() -> None:
     rng, shape = np.random.default_rng(0), BodyShape(GatedRover().config.vehicle)
     for _ in range(150):
         travel, heading = Travel(*rng.exponential(0.6, 4) * rng.integers(2, size=4)), rng.uniform(-4.0, 4.0)
-        hulls, beyond, _, _ = shape.swept(0j, heading, travel)
+        hulls, beyond, *_ = shape.swept(0j, heading, travel)
         headings = heading - travel.right + (travel.left + travel.right) * rng.beta(0.5, 0.5, 6)
         ways = rng.permutation(np.outer((travel.forward, -travel.backward), rng.dirichlet([0.3] * 3)).ravel())
         centres = np.cumsum(ways * np.exp(1j * (headings + HEADING_ERROR)))
@@ -141,6 +91,27 @@ def test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector() -> None:
     rover.position = -0.2
     rover.look()
     assert rover.rule.creeps
+
+
+@pytest.mark.parametrize("age", [0.1, 0.3, DEADMAN_S])
+def test_the_travel_covers_every_command_that_old_odometry_cannot_show(age: float) -> None:
+    vehicle = replace(GatedRover().config.vehicle, lag=0.02, braking=10.0)  # it settles within one tick
+    momentum, response = Momentum(vehicle, 0.05), RoverResponse(vehicle, 0.05)
+    way = 0.0
+    for tick in range(round(age / 0.05)):
+        momentum.observe(0.0, 0.0, 0.05 * tick)  # the same measurement, of the vehicle at rest
+        momentum.note(0.3 * (tick < 2), 0.0)
+        way += response.advance(0.3 * (tick < 2), 0.0)[0]
+    momentum.observe(0.0, 0.0, age)
+    assert 0.0 < way <= momentum.travel(0.0, 0.0).forward
+
+
+def test_a_second_command_in_a_tick_does_not_erase_the_first() -> None:
+    momentum = Momentum(vehicle := GatedRover().config.vehicle, PERIOD)
+    momentum.note(0.3, 0.0)
+    momentum.note(0.0, 0.0)
+    momentum.observe(0.0, 0.0, 0.0)
+    assert momentum.travel(0.0, 0.0).forward == vehicle.stopping(0.3)
 
 
 def test_old_odometry_adds_the_way_since_it_was_measured() -> None:

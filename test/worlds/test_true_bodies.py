@@ -349,6 +349,47 @@ def test_no_command_swings_a_docked_rectangle_deep_into_the_conveyor():
 
 
 @pytest.mark.slow
+def test_a_docked_rectangle_that_another_robot_keeps_from_backing_out_waits_without_swinging():
+    world = conveyor_world("nose first", gap=0.05, vehicle=BLIND) | {"duration_s": 10}
+    world["control"] |= {"starts": "anywhere"}
+    world["robots"].append({"name": "b", "vehicle": "amr", "position_m": [-1.2, 1.75]})
+    world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": [-0.495, 0], "heading_rad": 0}]
+    world |= {"mission": {"behaviour": "external"}, "tasks": []}
+    sim, held, swing = Simulation(world), 0.0, 0.0
+    while not sim.done:
+        state = sim.step(goals={"a": (-4, 0)} if round(sim.state.time, 1) == 4.0 else None)
+        held += sim.period * (state.status[0] is not None and "near b" in state.status[0].active)
+        swing = max(swing, abs(state.headings[0]) * (state.time > 4.0))
+    assert held > 2.0  # elsewhere it turns after one second
+    assert swing < 0.1
+
+
+@pytest.mark.slow
+def test_a_disc_stops_before_a_pallet_that_partly_blocks_its_approach_and_can_back_out():
+    cart = {"kind": "rover", "radius_m": 0.3, "speed_m_s": 0.3, "lag_s": 0.1, "silence_s": 0.2, "scanner": {}}
+    conveyor = {"polygon_m": rectangle(2.7, 0.0, 0.5, 1.0)}
+    in_the_way = {"polygon_m": rectangle(1.5, 0.38, 0.2, 0.2), "known": False, "from_s": 5.2}
+    keys = {
+        "obstacles": [conveyor, in_the_way],
+        "places": [{"name": "station", "at_m": [1.8, 0], "heading_rad": 0, "approach_m": 1.5}],
+        "mission": {"behaviour": "tasks"},
+        "agreement": {},
+        "tasks": [{"name": "fetch", "stops": [{"place": "station", "action": "pick"}]}],
+        "external": {"takeover": ["a"]},
+    }
+    sim = Simulation(site({"a": (cart, [0, 0])}, 21, {"rate_hz": 20}, **keys))
+    while sim.state.time < 18.0:
+        sim.step()
+    gap = math.dist(sim.state.positions[0, :2], (1.3, 0.18)) - 0.3
+    while not sim.done:
+        sim.step(commands={"a": [-0.2, 0, 0, 0]})
+    assert 0.02 < gap < 0.1  # the scanner's error and the slip, within 0.04 m of noise
+    assert sim.state.positions[0, 0] < 0.6
+    assert all(sim.verdict().expectations)
+    assert not sim.verdict().breaches
+
+
+@pytest.mark.slow
 def test_a_rectangle_without_a_gap_to_a_teammate_does_not_even_turn():
     """Its corner would stay clear of the other robot's body, but that may move at the same time."""
     faults = [{"robot": "a", "shutdown_s": 1, "restart_s": 6, "position_m": [0, 1.35]}]

@@ -9,6 +9,7 @@ from typing import Final
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import Traits, VehiclePose, heading_of
+from swarm_consensus.safety.body.momentum import OLDEST_ODOMETRY_S
 from swarm_consensus.safety.config import start_tolerance
 from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.tracking_monitor import farthest
@@ -16,7 +17,7 @@ from swarm_consensus.utilities.arrays import Array, norm, spatial
 
 TURNED: Final = 0.35  # rad (20 degrees), tolerance of the start heading
 UNUSED: Final = "odometry not used"  # start of the status text; the fault follows
-DEADMAN_S: Final = 0.5  # s; older odometry is stale, by arrival or by its stamp
+DEADMAN_S: Final[float] = OLDEST_ODOMETRY_S  # s; older odometry is stale, by arrival or by its stamp
 ASTRAY: Final = 1.0  # m, tolerance of the altitude
 
 

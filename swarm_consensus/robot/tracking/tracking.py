@@ -324,7 +324,9 @@ class VehicleTracking(SetpointFollower):
             self.blocker = rule.blocker(linear[0], command.yaw_rate)
         if share:
             return VelocityCommand(share * command.linear, share * command.yaw_rate)
-        return VelocityCommand(STOP.linear, command.yaw_rate) if rule.shape.is_round else STOP
+        if not rule.shape.is_round:
+            return STOP
+        return VelocityCommand(STOP.linear, rule.share(0.0, command.yaw_rate) * command.yaw_rate)
 
     def _follow(
         self, pose: VehiclePose, step: ShieldStep, stop: ActiveStop | None, decision: TickDecision

@@ -22,6 +22,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.safety.body.floor import SeenFloor
+from swarm_consensus.safety.body.leaving import Allowance, are_behind
 from swarm_consensus.safety.body.momentum import Momentum
 from swarm_consensus.safety.body.shape import NOISE, BodyShape, BodySweep
 from swarm_consensus.safety.body.station import StationSurface
@@ -80,6 +81,8 @@ class BodyRule:
         self._error = 0.0  # m, of the position beyond the world file's bound
         self._is_placed = True  # and nothing is known about the place yet
         self._has_been_on_floor = False  # that of its teammates, since the placement
+        self._floor_allowance = Allowance()
+        self._station_allowance = Allowance()
         self._intruders = _NOTHING  # the returns within the clearance
         self._passed = (0.0, 0.0)  # the last command that has passed in this tick
         self.requested = False
@@ -168,7 +171,11 @@ class BodyRule:
             self._begin(own, segment, self.shape.at(*pose))
         if floor is not None:
             floor.extend()
-        self._has_been_on_floor = self._has_been_on_floor or not self.off_floor
+        if not self.off_floor:
+            self._has_been_on_floor = True
+            self._floor_allowance.renew()
+        if self._station_allowance.is_granted and not self._is_at_station(pose):
+            self._station_allowance.renew()
         if not is_wanted and self._has_room(own, segment, clearance):
             needed = max(clearance, self._clearance)
             self.creeps = not (floor is None or was_placed or floor.contains(segment, needed))
@@ -176,6 +183,8 @@ class BodyRule:
     def _begin(self, own: RobotPlace, segment: shapely.Geometry, body: shapely.Polygon) -> None:
         """Start from what is free by S11, or by A9 after a placement."""
         self.is_fenced = bool(self._inside.contains(body))
+        self._floor_allowance.renew()
+        self._station_allowance.renew()
         if self.floor is not None:
             if self._is_placed and not self._has_room(own, segment, self._clearance - NOISE):
                 self.floor.restart(body.buffer(self.shape.margin + self.floor.error))
@@ -205,8 +214,9 @@ class BodyRule:
 
     def blocker(self, speed: float, yaw_rate: float, spare: float = 0.0) -> Limit | None:
         """Return what forbids a command, m/s and rad/s, or is within `spare` of doing so, m; or None."""
-        is_still = speed == 0.0 and self.shape.is_round
-        if is_still or not self.is_checking or (not spare and (speed, yaw_rate) == self._passed):
+        if not self.is_checking or (not spare and (speed, yaw_rate) == self._passed):
+            return None
+        if self.shape.is_round and not self.momentum.gears(speed):  # a turn would steer a disc that is still braking
             return None
         found = self._in_sweep(speed, yaw_rate, spare)
         if found is None:
@@ -220,8 +230,8 @@ class BodyRule:
         sweep = self.shape.swept(*pose, self.momentum.travel(speed, yaw_rate))
         if self.creeps:
             found = self._on_map(sweep, spare) or self._at_station(sweep, pose, speed, yaw_rate)
-            return found or self._in_scans(sweep, pose[0], spare) or self._leaves_floor(sweep)
-        return SCAN if self._meets(sweep, pose[0], self._intruders, spare) else None
+            return found or self._in_scans(sweep, pose, speed, spare) or self._leaves_floor(sweep)
+        return SCAN if self._meets(sweep, pose, speed, self._intruders, spare) else None
 
     def _on_map(self, sweep: BodySweep, spare: float) -> Limit | None:
         margin = sweep.beyond + self.shape.margin + NOISE + self._error + spare
@@ -233,38 +243,51 @@ class BodyRule:
         station = self.station
         if station is None or not any(station.is_near(hull, sweep.beyond) for hull in sweep.hulls):
             return None
-        if station.is_left_by(pose[1], speed, yaw_rate) and station.is_near(self.shape.at(*pose), 0.5 * NOISE):
+        leaves = station.is_left_by(pose[1], speed, yaw_rate) and self._is_at_station(pose)
+        if leaves and station.recedes(sweep, pose, speed, yaw_rate):
             return None
+        if leaves and station.gap < station.safe_gap:  # it steers out along a surface that it may touch
+            limit = self._station_allowance.limit(lambda: station.lack(self.shape.at(*pose)))
+            if not any(station.is_near(hull, sweep.beyond - limit) for hull in sweep.hulls):
+                return None
         return self._label(station.sources)
 
-    def _in_scans(self, sweep: BodySweep, position: complex, spare: float) -> Limit | None:
+    def _is_at_station(self, pose: tuple[complex, float]) -> bool:
+        """Return whether the body lacks the station's margin, or nearly so."""
+        return self.station is not None and self.station.is_near(self.shape.at(*pose), 0.5 * NOISE)
+
+    def _in_scans(self, sweep: BodySweep, pose: tuple[complex, float], speed: float, spare: float) -> Limit | None:
         floor, station = self.floor, self.station
         if floor is None:
             return None
         margin = sweep.beyond + self.shape.margin + self._error + spare
-        returns = floor.returns[np.abs(floor.returns - position) < sweep.reach + margin + 2.0 * floor.error]
+        returns = floor.returns[np.abs(floor.returns - pose[0]) < sweep.reach + margin + 2.0 * floor.error]
         if station is not None:
             returns = returns[~station.explains(returns)]
-        if self._meets(sweep, position, returns, spare):
+        if self._meets(sweep, pose, speed, returns, spare):
             return SCAN  # it may have been put on floor that was free
         if all(floor.contains(hull, margin, None if station is None else station.apron) for hull in sweep.hulls):
             return None
         return SCAN if (sweep.distances(returns) <= margin + 2.0 * floor.error).any() else UNSEEN
 
-    def _meets(self, sweep: BodySweep, position: complex, returns: NDArray[np.complex128], spare: float) -> bool:
+    def _meets(
+        self, sweep: BodySweep, pose: tuple[complex, float], speed: float, returns: NDArray[np.complex128], spare: float
+    ) -> bool:
         """Return whether a sweep comes within the scanner's error of any return. A disc may move away from one."""
         assert self.floor is not None
-        distances = sweep.distances(returns)
-        is_near = distances <= sweep.beyond + self.floor.error + self.shape.sway + spare
-        if self.shape.is_round:
-            is_near &= distances < np.abs(returns - position) - self.shape.sway
-        return bool(is_near.any())
+        (position, heading), error = pose, self.floor.error
+        near = returns[sweep.distances(returns) <= sweep.beyond + error + self.shape.sway + spare]
+        if len(near) == 0 or not self.shape.is_round:
+            return len(near) > 0
+        gears = self.momentum.gears(speed)
+        return not all(are_behind(gear * (near - position), heading, sweep.travel, error).all() for gear in gears)
 
     def _leaves_floor(self, sweep: BodySweep) -> Limit | None:
         """A rover that was put down off its teammates' floor may manoeuvre there while the radio keeps it apart."""
         if self._team_floor is None or not self._has_been_on_floor or self._team_floor.contains(sweep.centres()):
             return None
         farthest = self._team_floor.distance(shapely.points(sweep.path.real, sweep.path.imag)).max()
-        if self.off_floor and farthest <= self.off_floor + _NO_FARTHER:  # noise has put it off, and it returns
+        off = self.off_floor  # noise may have put it off, and it returns
+        if off and farthest <= min(off + _NO_FARTHER, self._floor_allowance.limit(lambda: off)):
             return None
         return _OFF_FLOOR

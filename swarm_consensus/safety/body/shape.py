@@ -34,6 +34,7 @@ class BodySweep(NamedTuple):
     beyond: float
     path: NDArray[np.complexfloating]  # the convex hull of these points contains its centre
     reach: float  # from its present centre to the farthest point of the hulls
+    travel: Travel
 
     def centres(self) -> shapely.Geometry:
         return shapely.convex_hull(shapely.linestrings(self.path.real, self.path.imag))
@@ -91,7 +92,8 @@ class BodyShape:
         points = ((self._halves[..., None] * turns)[..., None] + centres).reshape(len(self._halves), -1)
         sagitta = (self.lever + way) * (1.0 - math.cos(0.5 * span * _SHARES[1]))
         hulls = shapely.convex_hull(shapely.linestrings(points.real, points.imag))
-        return BodySweep(np.asarray(hulls), self._rounding + sagitta + HEADING_ERROR * way, centres, self.lever + way)
+        beyond = self._rounding + sagitta + HEADING_ERROR * way
+        return BodySweep(np.asarray(hulls), beyond, centres, self.lever + way, travel)
 
     def at(self, position: complex, heading: float) -> shapely.Polygon:
         if self.is_round:

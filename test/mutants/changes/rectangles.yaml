@@ -121,7 +121,7 @@ the gate checks no turn beside what has come near:
   guarantee: S16
 a rectangle that keeps its circle ignores what has come near:
   file: safety/body/rule.py
-  old: 'SCAN if self._meets(sweep, pose[0], self._intruders, spare) else None'
+  old: 'SCAN if self._meets(sweep, pose, speed, self._intruders, spare) else None'
   new: 'None'
   origin: docs/specification/guarantees.md
   guarantee: S16
@@ -148,6 +148,48 @@ a body may go any way into a station:
   old: 'return self._label(station.sources)'
   new: 'return None'
   origin: docs/specification/guarantees.md
+  guarantee: S16
+a disc may come a little nearer in every tick:
+  file: safety/body/rule.py
+  old: 'return not all(are_behind(gear * (near - position), heading, sweep.travel, error).all() for gear in gears)'
+  new: 'return bool((sweep.distances(near) < np.abs(near - position) - self.shape.sway).any())'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a disc that is still braking may turn anywhere:
+  file: safety/body/rule.py
+  old: 'not self.momentum.gears(speed):'
+  new: 'speed == 0.0:'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+an allowance is granted in every tick:
+  file: safety/body/leaving.py
+  old: 'if self._limit is None:'
+  new: 'if True:'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+every way out of a corridor recedes from the station:
+  file: safety/body/rule.py
+  old: 'leaves and station.recedes(sweep, pose, speed, yaw_rate)'
+  new: 'leaves'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rover may stray a little farther off the floor in every tick:
+  file: safety/body/rule.py
+  old: 'min(off + _NO_FARTHER, self._floor_allowance.limit(lambda: off))'
+  new: 'off + _NO_FARTHER'
+  origin: docs/specification/guarantees.md
+  guarantee: S19
+commands are forgotten before old odometry shows them:
+  file: safety/body/momentum.py
+  old: '(self._settles + age)'
+  new: 'self._settles'
+  origin: docs/specification/guarantees.md
+  guarantee: S16
+a rover swings at its station when its way out is blocked:
+  file: robot/guidance/guidance.py
+  old: 'through.is_close = shield.filter.is_close'
+  new: 'pass'
+  origin: docs/specification/collisions.md
   guarantee: S16
 a teammate is only as wide as it shows:
   file: safety/sensing/overhang.py
