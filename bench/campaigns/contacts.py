@@ -9,7 +9,8 @@
 
 A run without faults finds the critical moments. Four seeds each add one or two faults there, of which many never end:
 radios or nodes fail, robots shut down, restart or are carried, ticks are late, a pallet is put down, or a person drives
-with a joystick.
+with a joystick. In a building, every second seed makes a rover creep: a box partly blocks its way into or out of the
+station, or a joystick sends one to three centimetres per second.
 
 A run fails on a finding of the campaign's judge. A contact is only counted if a breach of A6, A9 or A11 concerns its
 two bodies at that time. If all faults end, each robot must move again within 15 s beyond the waits of the protocols.

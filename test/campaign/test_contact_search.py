@@ -22,6 +22,14 @@ def test_aimed_faults_cause_no_contact_and_no_standstill(seed: int) -> None:
 
 
 @pytest.mark.slow
+def test_a_disc_that_a_joystick_creeps_towards_a_box_in_its_corridor_touches_nothing() -> None:
+    case = aimed_case(255)
+    assert "footprint_m" not in VEHICLES[case.world["robots"][0]["vehicle"]]
+    assert (case.world["external"], case.world["obstacles"][-1]["known"]) == ({"takeover": ["r0"]}, False)
+    assert not failures(run(case))
+
+
+@pytest.mark.slow
 def test_every_drawn_building_is_a_valid_world_so_that_no_fleet_is_left_out() -> None:
     worlds = [draw_hall(Random(seed)).world | {"duration_s": 10} for seed in range(30)]
     assert all(Case(world).scenario for world in worlds)

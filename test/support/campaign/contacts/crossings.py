@@ -33,6 +33,18 @@ class Pause(NamedTuple):
     footprint: tuple[float, float]  # m
 
 
+class Approach(NamedTuple):
+    """A robot drives into or out of a station, or is about to leave it."""
+
+    time: float  # s
+    robot: int
+    position: complex  # m
+    heading: float  # rad
+    speed: float  # m/s
+    gear: float  # 1 if it drives forwards, -1 if it reverses
+    others: list[complex]  # m, the positions of all other robots
+
+
 @dataclass
 class Crossing:
     world: dict[str, Any]
@@ -40,8 +52,11 @@ class Crossing:
     fragile: list[str]  # drones without an autopilot, which would fall without their node
     begins: float  # s, by which all robots are under way
     is_tethered: bool  # the robots pull at their links, so the critical moments are those of the greatest distance
+    seed: int = 0  # of its simulation
     pauses: list[Pause] = field(default_factory=list)  # of the run without faults
-    joystick_from: float | None = None  # s
+    approaches: list[Approach] = field(default_factory=list)  # of that run
+    joystick_from: float = math.inf  # s
+    sticks: list[tuple[float, float]] = field(default_factory=list)  # m/s and rad/s, for one second each
     lasts_until: float = 0.0  # s, at least
 
     @property

@@ -5,6 +5,7 @@ from __future__ import annotations
 import cmath
 from random import Random
 
+import numpy as np
 import shapely
 
 from campaign.contacts import faults
@@ -15,9 +16,10 @@ from campaign.draft import UnsuitableDrawError, between, pick
 from swarm_consensus.safety.body.shape import outline_at
 
 _PALLET_M = (1.2, 0.8)
+_JOYSTICK_S = 8
 
 
-def _put_down(crossing: Crossing, pallet: shapely.Polygon, time: float, rng: Random) -> None:
+def put_down(crossing: Crossing, pallet: shapely.Polygon, time: float, rng: Random) -> None:
     walls = [shapely.Polygon(each["polygon_m"]) for each in crossing.world["obstacles"]]
     if any(pallet.overlaps(each) for each in walls) or crossing.world.get("faults"):  # the probe's poses must hold
         raise UnsuitableDrawError
@@ -26,20 +28,27 @@ def _put_down(crossing: Crossing, pallet: shapely.Polygon, time: float, rng: Ran
     crossing.world["obstacles"].append({"polygon_m": corners, "known": False} | stay)
 
 
+def take_over(crossing: Crossing, robot: str, time: float, sticks: list[tuple[float, float]]) -> None:
+    """Let `Aftermath` send a joystick's commands from a time on, s."""
+    crossing.world["external"] = {"takeover": [robot]}
+    crossing.joystick_from = time
+    crossing.sticks = sticks
+
+
 def pallet_beside_robot(crossing: Crossing, _: Encounter, rng: Random) -> None:
     """It is put down within the circle of a rectangle that stands, and that will soon turn."""
     if "ends" in crossing.world["vehicles"]:  # that would be its blind sector
         raise UnsuitableDrawError
     time, position, heading, (_, width) = pick(rng, crossing.pauses)
     aside = rng.choice([-1j, 1j]) * (0.5 * (width + _PALLET_M[1]) + between(rng, 0.13, 0.22))
-    _put_down(crossing, outline_at(_PALLET_M, position + aside * cmath.rect(1.0, heading), heading), time, rng)
+    put_down(crossing, outline_at(_PALLET_M, position + aside * cmath.rect(1.0, heading), heading), time, rng)
 
 
 def box_at_station(crossing: Crossing, _: Encounter, rng: Random) -> None:
     """Before the first robot arrives, something is left against the conveyor that reaches into the corridor."""
     face = shapely.Polygon(crossing.world["obstacles"][0]["polygon_m"]).bounds[2]
     south, depth = between(rng, -0.45, 0.2), between(rng, 0.2, 0.5)
-    _put_down(crossing, shapely.box(face, south, face + depth, south + between(rng, 0.1, 0.4)), 1.0, rng)
+    put_down(crossing, shapely.box(face, south, face + depth, south + between(rng, 0.1, 0.4)), 1.0, rng)
     crossing.world["obstacles"][-1]["until_s"] = between(rng, 14.0, 22.0)
 
 
@@ -82,9 +91,9 @@ def rectangle_starts_beside_robot(crossing: Crossing, _: Encounter, rng: Random)
 
 
 def joystick(crossing: Crossing, at: Encounter, rng: Random) -> None:
-    """A person spins, reverses and rams with one robot. `Aftermath` sends the commands."""
-    crossing.world["external"] = {"takeover": [at.first]}
-    crossing.joystick_from = at.time
+    """A person spins, reverses and rams with one robot."""
+    sticks = np.random.default_rng(crossing.seed).choice([-2.0, 0.0, 0.2, 2.0], (_JOYSTICK_S, 2))
+    take_over(crossing, at.first, at.time, sticks.tolist())
 
 
 FAULTS: tuple[Fault, ...] = (

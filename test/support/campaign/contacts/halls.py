@@ -76,6 +76,14 @@ def size_of(vehicle: str) -> list[float]:
     return VEHICLES[vehicle].get("footprint_m") or [2.0 * {"low": 0.334, "tall": 0.45}[vehicle]] * 2
 
 
+def gap_at_station(world: dict[str, Any]) -> float:
+    """Return the distance between the conveyor and the largest robot that has docked, m."""
+    (station,) = world["places"]
+    is_alongside = abs(math.cos(station["heading_rad"])) < 0.5
+    half = 0.5 * max(size_of(each["vehicle"])[is_alongside] for each in world["robots"])
+    return round(station["at_m"][0] - _FACE - half, 2)
+
+
 def _walls(door: float) -> list[list[list[float]]]:
     """Return the conveyor, both sides of the door, and the outer walls."""
     side = 0.5 * (_HALF_Y - 0.5 * door)

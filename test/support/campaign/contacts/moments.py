@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import cmath
 import math
+from itertools import product
 
 import numpy as np
 
-from campaign.contacts.crossings import RATE, Crossing, Pause
+from campaign.contacts.crossings import RATE, Approach, Crossing, Pause
 from campaign.contacts.faults import Encounter
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.safety.corridor import SPEED
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
 
 _STILL = 0.03  # m/s, and rad/s
 _SOON_S, _TURN = 4.0, 0.7  # within which a robot that pauses turns by this angle, rad
+_STRAIGHT = 0.15  # rad/s, up to which a robot in a corridor follows it
+_WAY_M = 0.55  # that it must have left in the corridor, to be still there when it has reached a box
 _NOTICE_S = 0.3  # for which it must stay, so that a scan shows what is put down
 
 
@@ -65,4 +70,22 @@ class CriticalMoments:
                 if max(speeds[tick : tick + notice]) < _STILL and abs(headings[tick + soon] - headings[tick]) > _TURN:
                     position = complex(*truths[tick].position[robot, :2])
                     found.append(Pause(tick / RATE, position, float(headings[tick]), footprint))
+        return found
+
+    def approaches(self) -> list[Approach]:
+        """Return the states of the robots in the corridor. One that stands is about to leave."""
+        found = []
+        for station, (tick, record) in product(self._crossing.world.get("places", []), enumerate(self._records)):
+            truth = record.truth
+            places = [complex(x, y) for x, y, _ in truth.position.tolist()]
+            for robot, place in enumerate(places):
+                heading = heading_of(truth.orientation[robot])
+                forward = (complex(*truth.velocity[robot, :2]) * cmath.rect(1.0, -heading)).real
+                outwards = 1.0 if station.get("backwards") else -1.0
+                gear = math.copysign(1.0, forward) if abs(forward) > _STILL else outwards
+                way = place + np.array((0.0, _WAY_M)) * cmath.rect(gear, heading)
+                is_inside = (np.abs(way - complex(*station["at_m"])) < station["approach_m"]).all()
+                if is_inside and abs(forward) < SPEED and abs(truth.angular_velocity[robot, 2]) < _STRAIGHT:
+                    others = places[:robot] + places[robot + 1 :]
+                    found.append(Approach(tick / RATE, robot, place, heading, abs(forward), gear, others))
         return found

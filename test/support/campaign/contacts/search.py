@@ -13,9 +13,9 @@ from typing import Any
 import numpy as np
 
 from campaign.cases import Case
-from campaign.contacts import hall_faults
+from campaign.contacts import hall_faults, slow_faults
 from campaign.contacts.crossings import Crossing, draw_crossing
-from campaign.contacts.faults import FAULTS, Encounter, halt, last_change
+from campaign.contacts.faults import FAULTS, Encounter, Fault, halt, last_change
 from campaign.contacts.halls import PLACED_S, draw_hall
 from campaign.contacts.moments import CriticalMoments
 from campaign.draft import UnsuitableDrawError
@@ -33,7 +33,6 @@ from swarm_consensus.simulation.engine import Engine
 PER_CROSSING = 4  # consecutive seeds that hit the same crossing
 _PROBE_S = 10.0
 _HALL_PROBE_S = 16.0
-_JOYSTICK_S = 8.0
 _LANDING_S = 45.0  # beyond `WATCH_S`, for a blind landing
 _ATTEMPTS = 200
 _NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
@@ -44,21 +43,29 @@ def is_in_hall(seed: int) -> bool:
     return seed // PER_CROSSING % 4 >= 2
 
 
+def _faults_of(seed: int) -> tuple[Fault, ...]:
+    """In a building, every second seed makes a rover creep."""
+    if not is_in_hall(seed):
+        return FAULTS
+    return slow_faults.FAULTS if seed % 2 else hall_faults.FAULTS
+
+
 def aimed_case(seed: int, physics: str = "kinematic") -> Case:
     """Draw a crossing, and add one or two faults at its critical moments."""
     rng, first = Random(f"{seed} faults"), seed - seed % PER_CROSSING
     crossing, closest = _probed_crossing(first, physics)
-    faults = hall_faults.FAULTS if is_in_hall(seed) else FAULTS
+    faults = _faults_of(seed)
     for _ in range(_ATTEMPTS):
         hit = deepcopy(crossing)
         try:
             for fault in [*rng.sample(faults, rng.choice([1, 1, 2])), *[halt] * (rng.random() < 0.1)]:
                 fault(hit, _aimed(closest, rng), rng)
-            last = max(last_change(hit.world)[0], hit.lasts_until, (hit.joystick_from or -math.inf) + _JOYSTICK_S)
+            released = hit.joystick_from + len(hit.sticks) if hit.sticks else -math.inf
+            last = max(last_change(hit.world)[0], hit.lasts_until, released)
             duration = last + _settling(hit.world) + WATCH_S + _LANDING_S * ("sortie" in hit.world)
             interventions = frozenset(["late_ticks"] if rng.random() < 0.25 else [])
             world = with_guarantees(hit.world | {"duration_s": round(duration, 1)})
-            script = partial(Aftermath, last=last, joystick_from=hit.joystick_from)
+            script = partial(Aftermath, last=last, joystick_from=hit.joystick_from, sticks=hit.sticks)
             case = Case(world, first, interventions, script=script, physics=physics)
             if case.scenario:
                 return case
@@ -83,7 +90,9 @@ def _probed_crossing(seed: int, physics: str) -> tuple[Crossing, list[Encounter]
         probe.observers.append(moments)
         with closing(probe.world):
             run_in_memory(probe)
+        crossing.seed = seed
         crossing.pauses = moments.pauses()
+        crossing.approaches = moments.approaches()
         return crossing, moments.encounters()
     raise AssertionError(f"seed {seed} finds no valid crossing")
 
@@ -109,7 +118,9 @@ class Aftermath(Script):
     duties = ("A6", "A9", "A11")
     jammed_s = math.inf
 
-    def __init__(self, engine: Engine, case: Case, last: float, joystick_from: float | None) -> None:
+    def __init__(
+        self, engine: Engine, case: Case, last: float, joystick_from: float, sticks: list[tuple[float, float]]
+    ) -> None:
         """The faults change for the `last` time then, s."""
         super().__init__(engine, case)
         self.calm_s = last if last_change(case.world)[1] else math.inf
@@ -118,15 +129,15 @@ class Aftermath(Script):
             self.overruns = late_ticks(engine, case.seed, last + 1.0)
         self._ends_s = last + self.settle_s + WATCH_S
         self._statuses: Sequence[Status | None] = ()
-        self._joystick_from = math.inf if joystick_from is None else joystick_from
-        self._sticks = np.random.default_rng(case.seed).choice([-2.0, 0.0, 0.2, 2.0], (int(_JOYSTICK_S), 2))
+        self._joystick_from = joystick_from
+        self._sticks = sticks
 
     def before_tick(self) -> dict[int, ExternalInput]:
         """The joystick changes once per second."""
         held = self.engine.time - self._joystick_from
-        if not 0.0 <= held < _JOYSTICK_S:
+        if not 0.0 <= held < len(self._sticks):
             return {}
-        (forward, turn), (name,) = self._sticks[int(held)].tolist(), self.engine.scenario.external.takeover
+        (forward, turn), (name,) = self._sticks[int(held)], self.engine.scenario.external.takeover
         robot = [each.name for each in self.engine.robots].index(name)
         return {robot: ExternalInput(VelocityCommand(np.array([forward, 0.0, 0.0]), turn))}
 
