@@ -9,7 +9,7 @@
  * The claim: while its scans may move it, the robot obeys the version in force. That holds for each robot, so any two
  * have a version in common. No step is ever due, which covers every partition and delay. A report or an excuse may be
  * committed at any later time, also after a restart. The second update may replace the first. Not modelled: Raft
- * itself, and the adoption of folders, which begins an update like an announcement.
+ * itself; folders, which begin an update like an announcement (site_folders.pml); parking areas (site_parking.pml).
  *
  * Mutant: NO_JOINT        a version is in force as soon as all have stored it
  * Mutant: VOLATILE        the robot reports before its disk has the update
