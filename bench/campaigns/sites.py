@@ -9,9 +9,14 @@ A run fails on a trap, a livelock, an empty battery while a dock could be reache
 the gateway does not report, or a finding of the campaign's judge, such as a contact. A robot that stands for 45 s
 without a fault and then goes on, or an order that fails, counts as a *jam*. ``--trace SEED`` shows one run's course.
 
-With ``--updates``, the same sites meet other faults. One to three updates move stations, and change zones, docks and
-keep-out areas. In a stage of each, the leader, another robot or all lose their power or their radio. A run then also
-fails if a zone is broken, or if the robots and the gateway do not end on the last version.
+With ``--updates``, most seeds update a small hall among old folders, replaced disks, parked robots and a geofence that
+was ordered before, while hostile drivers steer. A run fails on a contact, on a version that nobody has asked for, if a
+robot leaves that geofence, or if two replicas of the log differ.
+
+Every 25th of those seeds, and each with ``--whole`` or ``--nav2``, updates one of the whole sites instead. One to three
+updates move stations, and change zones, docks and keep-out areas. In a stage of each, the leader, another robot or all
+lose their power or their radio. A run then also fails if a zone is broken, or if the robots and the gateway do not end
+on the last version.
 
 With ``--nav2``, a stand-in for Nav2 drives and docks the robots of either kind of run. It aborts goals and restarts.
 """
@@ -29,7 +34,7 @@ from campaign.nav2 import nav2_case
 from campaign.runs import run
 from campaign.sites.floors import site_case
 from campaign.sites.tallies import tallied
-from campaign.sites.updates import update_case
+from campaign.sites.updates import hall_or_site_case, update_case
 
 COUNTED = {"Failed": "failed", "With a jam": JAM, "Empty with no way to a dock": CUT_OFF, "Deliveries": "delivered"}
 _SHOWN = 10  # runs between two lines of progress
@@ -40,9 +45,12 @@ def main() -> int:
     parser = recorded_options(__doc__, 300)
     parser.add_argument("--trace", type=at_least(0), metavar="SEED", help="print what the robots of this seed do")
     parser.add_argument("--updates", action="store_true", help="update each site, with faults in mid-update")
+    parser.add_argument("--whole", action="store_true", help="with --updates: only whole sites, and no small halls")
     parser.add_argument("--nav2", action="store_true", help="let a stand-in for Nav2 drive the robots")
     chosen = parser.parse_args()
-    case_of, variant = (update_case, " updates") if chosen.updates else (site_case, "")
+    case_of, variant = (hall_or_site_case, " updates") if chosen.updates else (site_case, "")
+    if chosen.updates and (chosen.whole or chosen.nav2):
+        case_of, variant = update_case, " whole updates"
     if chosen.nav2:
         case_of, variant = partial(nav2_case, case_of), f"{variant} nav2"
     if chosen.trace is not None:

@@ -15,6 +15,7 @@ from campaign.findings import CUT_OFF, JAM, failures
 from campaign.nav2 import nav2_case
 from campaign.runs import run
 from campaign.sites.floors import site_case
+from campaign.sites.folders import folder_case
 from campaign.sites.judge import JAM_S, PATIENCE_S, REPORTED_S, SILENT_S, Sight, SiteJudge
 from campaign.sites.shift import SHIFT_S, shift_case
 from campaign.sites.updates import update_case
@@ -133,6 +134,13 @@ def test_a_site_has_no_trap_livelock_or_empty_battery(seed: int) -> None:
 @pytest.mark.parametrize("seed", [*range(7), 508, 1199, 1208, 2157, 2256])  # the last five have each shown a fault
 def test_a_site_works_on_through_updates_and_their_faults(seed: int) -> None:
     assert not failures(run(update_case(seed)))
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(1, 41))
+def test_updates_outlast_old_folders_new_disks_parked_robots_and_earlier_orders(seed: int) -> None:
+    assert not failures(run(folder_case(seed)))
 
 
 @pytest.mark.slow

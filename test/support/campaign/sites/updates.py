@@ -18,6 +18,7 @@ from campaign.executors import Executors
 from campaign.findings import JAM, Finding
 from campaign.script import Script
 from campaign.sites.floors import site_case
+from campaign.sites.folders import folder_case
 from campaign.sites.gateway import WiredGateway
 from campaign.sites.judge import Sight, SiteJudge
 from campaign.sites.warehouse import Warehouse
@@ -36,6 +37,7 @@ World = dict[str, Any]
 _LONGEST_S = 500.0
 _ATTEMPTS = 100  # to draw a change that the product accepts
 _ROOM = 2.0  # m from a new obstacle to anything else
+_WHOLE_EVERY = 25  # seeds; a whole site costs as much as many small halls
 _FAULTS = ("leader off", "leader unheard", "robot off", "robot unheard", "all off")
 
 
@@ -44,6 +46,11 @@ def update_case(seed: int, tell: Callable[[str], None] | None = None) -> Case:
     case = site_case(seed)
     world = case.world | {"faults": [], "duration_s": _LONGEST_S}
     return replace(case, world=world, script=partial(UpdateScript, tell=tell))
+
+
+def hall_or_site_case(seed: int, tell: Callable[[str], None] | None = None) -> Case:
+    """Return a seed of the search of updates: mostly of `folder_case`, and else of `update_case`."""
+    return (folder_case if seed % _WHOLE_EVERY else update_case)(seed, tell)
 
 
 def _stations(world: World) -> list[dict[str, Any]]:
