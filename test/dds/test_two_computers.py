@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import re
+import shlex
 import shutil
 import time
 from collections.abc import Callable, Iterator
@@ -19,6 +20,8 @@ from dds.lab import Lab, LabError
 from dds.machines import DESK, PATIENCE_S, ROOT, Site
 
 from swarm_consensus.ros.environment import on_board_variables
+from swarm_consensus.scenario.placement import placed_roster
+from swarm_consensus.scenario.reading.find import load
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 (SITE,) = re.findall(r"^```yaml\n(# site.yaml.*?)^```$", README, re.M | re.S)
@@ -91,7 +94,7 @@ def test_no_wheel_turns_until_the_administrator_arms_and_one_command_halts_all(s
     (site.folder / DESK / "site.yaml").write_text(world)
     shutil.copytree(ROOT / "examples/maps", site.folder / DESK / "examples/maps")
     assert desk(command("swarm fleet make"), "make"), site.told()
-    on_board = " ".join(f"{name}={value}" for name, value in on_board_variables({}).items())
+    on_board = " ".join(shlex.quote(f"{name}={value}") for name, value in on_board_variables({}).items())
     for robot, (x, y) in STARTS.items():
         shutil.copytree(site.folder / DESK / "fleet" / robot, site.folder / ROBOTS / robot)
         base = f"python3 {ROOT}/test/dds/base.py {robot} {x} {y} {robot}.track"
@@ -106,10 +109,12 @@ def test_no_wheel_turns_until_the_administrator_arms_and_one_command_halts_all(s
     assert desk(command("swarm command arm"), "arm"), site.told()
     until(lambda: travelled(site) > 0.1)
     assert desk(command("swarm command halt"), "halt"), site.told()
-    halted = time.time() + 1.0  # the base stops within its timeout of the halt's arrival
+    halted = time.time()
+    # The setpoints stand from now on, and each vehicle is within its tracking bound of its own.
+    reach = placed_roster(load(site.folder / DESK / "fleet/ground-station/world.yaml"))[0].model.reach
     intrude()
     until(lambda: all(track(site, robot)[-1][0] > halted + STILL_S for robot in STARTS))
-    assert travelled(site, halted) < 0.01
+    assert travelled(site, halted) <= reach
 
     assert desk("swarm command resume", "resume"), site.told()  # so they stood for the halt, with work left
-    until(lambda: travelled(site, halted) > 0.1)
+    until(lambda: travelled(site, halted) > 2.0 * reach)
