@@ -25,6 +25,8 @@ a decision needs only a majority: test/agreement/test_byzantine.py::test_protoco
 a delayed submission is not checked again: test/systems/tasks/board/test_history.py::test_a_submission_that_was_delayed_beyond_the_boards_memory_is_refused
 a different world file is accepted: test/robot/test_world_check.py::test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected[open-file]
 a direct order needs no valid signature: test/systems/operators/test_direct_orders.py::test_no_other_key_arms_a_robot
+a disc may come a little nearer in every tick: test/safety/test_tolerances.py::test_slow_commands_do_not_take_a_disc_into_what_it_sees[0.01-0.0]
+a disc that is still braking may turn anywhere: test/safety/test_tolerances.py::test_a_disc_turns_towards_what_is_beside_it_only_once_it_has_stopped
 a distance from before a placement allows travel: test/safety/test_travel.py::test_a_distance_from_before_a_placement_allows_no_travel
 a distance to an outdated state allows travel: test/safety/test_travel.py::test_the_travel_stays_within_its_bound_although_a_newer_state_of_the_lost_robot_arrives
 a dock accepts an old release: test/agreement/test_claim.py::test_delayed_release_from_before_a_crash_is_ignored
@@ -171,6 +173,8 @@ a robot without a link stays where it is: test/worlds/test_known_contacts.py::te
 a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
+a rover may stray a little farther off the floor in every tick: test/safety/test_tolerances.py::test_slow_commands_take_a_rover_off_the_floor_of_its_teammates_only_once
+a rover swings at its station when its way out is blocked: test/worlds/test_true_bodies.py::test_a_docked_rectangle_that_another_robot_keeps_from_backing_out_waits_without_swinging
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 a run of returns spans any gap: test/safety/test_teammate_rule.py::test_a_teammate_beside_an_unmapped_wall_is_no_part_of_it
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
@@ -212,6 +216,7 @@ a wide blind sector counts as a post: test/worlds/test_true_bodies.py::test_scan
 advertisements of any epoch count: test/safety/test_topology_control.py::test_link_graph_stays_connected_while_links_change[1]
 an action begins on the way: test/systems/tasks/deliveries/test_loads.py::test_an_action_begins_at_rest_and_gets_the_data_and_the_name_of_the_place
 an action counts as published once it is durable: test/flight_record/test_flight_replay.py::test_a_look_at_the_disk_between_two_ticks_does_not_shift_the_answers_of_the_next
+an allowance is granted in every tick: test/safety/test_tolerances.py::test_a_rover_that_backs_out_along_a_station_comes_nearer_to_it_only_once
 an arm from before the power-on starts a robot: test/systems/operators/test_power_on.py::test_an_arm_from_before_the_power_on_starts_no_robot[direct]
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
@@ -241,6 +246,7 @@ anybody may update the site: test/systems/site_updates/test_updates_with_faults.
 blocked robots take no turns to stop: test/robot/test_time_slicing.py::test_unblocked_robot_never_stops_and_an_announced_stop_is_kept
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
+commands are forgotten before old odometry shows them: test/safety/test_rectangle.py::test_the_travel_covers_every_command_that_old_odometry_cannot_show[0.5]
 corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them
 creep mode ends beside unseen floor: test/safety/test_rectangle.py::test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector
 creep mode ends without room: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
@@ -251,6 +257,7 @@ elections never time out apart: test/agreement/test_raft_rules.py::test_no_campa
 entries of another log are accepted: test/agreement/test_log_identity.py::test_a_lone_old_log_is_set_aside_whole_and_its_member_joins
 every link through walls counts as short: test/safety/test_shield_rules.py::test_a_link_that_is_too_long_to_pass_a_wall_keeps_its_line_of_sight
 every mapped wall counts as the station: test/safety/test_rectangle.py::test_in_a_corridor_a_rover_keeps_its_margin_from_a_mapped_wall_that_is_not_the_station
+every way out of a corridor recedes from the station: test/safety/test_tolerances.py::test_a_rover_that_backs_out_along_a_station_comes_nearer_to_it_only_once
 every world has stacked flight: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 frames with unknown territories are used: test/safety/test_territories.py::test_an_invalid_territory_is_not_stored_and_its_senders_frames_do_not_count[invalid0]
 freshness counts from the last request: test/systems/operators/test_authority.py::test_correct_gate_passes_the_scripted_scenario
