@@ -53,6 +53,7 @@ a drone without a radio travels any distance: test/safety/test_shield_rules.py::
 a fast robot uses its whole lease: test/safety/test_motion_lease.py::test_a_fast_robot_stays_in_its_smaller_region[seeds0]
 a fleet restarts without a joiner: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
 a fleet restarts without a majority: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
+a folder proposes its site again: test/systems/site_updates/test_folders.py::test_a_folder_has_no_second_vote_when_the_others_have_gone
 a forged frame is accepted: test/network/test_seal.py::test_no_bit_may_change_and_no_byte_may_be_missing[identity]
 a forged journal head is accepted: test/systems/operators/test_run_journal.py::test_what_a_robot_wrote_is_sound_and_goes_on_after_a_restart
 a forged manifest is accepted: test/network/test_gossip.py::test_an_invalid_manifest_is_rejected_with_a_reason[change1-the signature does not fit]
@@ -85,6 +86,7 @@ a member votes for every proposal: test/agreement/test_byzantine.py::test_protoc
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a multirotor speeds up at any speed alike: test/robot/test_sudden_stops.py::test_vehicle_stays_near_its_segment[copter_450-8]
 a new disk forgets the load: test/systems/tasks/deliveries/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it[True]
+a new parking area does not wait for a robot that is cut off: test/systems/site_updates/test_parking_areas.py::test_a_new_area_waits_for_a_robot_that_is_cut_off
 a newcomer gets no advertisement of a lost robot: test/worlds/test_returners.py::test_restarted_robot_goes_around_a_failed_robot
 a newcomer shrinks the region of a lost robot: test/safety/test_base_case.py::test_robot_that_starts_beside_a_lost_one_does_not_rely_on_its_limit_on_travel
 a parcel that many have relayed does not yield: test/network/test_mesh.py::test_a_parcel_that_many_neighbours_have_sent_yields_but_is_not_dropped[8-new]
@@ -127,6 +129,8 @@ a repeated transform counts as fresh: test/robot/test_transform_age.py::test_a_t
 a replay makes a direct order new: test/systems/operators/test_power_on.py::test_a_recorded_arm_does_not_start_a_robot_that_has_never_heard_it
 a replica goes on after a failed entry: test/robot/test_internal_errors.py::test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program
 a replica is current without a read: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
+a replica judges orders by its folder: test/systems/site_updates/test_replicas.py::test_a_robot_with_a_new_disk_and_the_updated_folder_keeps_to_an_earlier_fence
+a replica keeps what a failed entry has changed: test/robot/test_internal_errors.py::test_an_entry_that_most_voters_cannot_apply_is_skipped_by_all_and_stays_so_with_a_repaired_program
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
@@ -134,6 +138,7 @@ a restart ends a promised area: test/safety/test_promised_areas.py::test_a_robot
 a restart ends the doubt about the site: test/systems/site_updates/test_updates_with_faults.py::test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_walls
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
+a restarted robot trusts its parking areas: test/systems/site_updates/test_parking_areas.py::test_a_robot_that_was_off_while_an_area_was_added_stands_until_it_has_read_the_log
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
 a return times out during a radio outage: test/systems/tasks/surveys/test_survey_days.py::test_returning_drone_waits_out_a_radio_outage_unless_its_battery_is_at_the_reserve[0.26-True]
 a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
@@ -149,6 +154,7 @@ a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
 a robot judges its speed by the zones of the old site: test/systems/zones/test_speed_limits.py::test_the_limits_of_a_new_site_count_as_met_only_after_a_look_at_its_zones
 a robot keeps the vote of a computer: test/systems/shared_log/test_computers.py::test_a_robot_takes_the_vote_while_the_computer_reboots_and_gives_it_back
+a robot keeps the walls that block the radio: test/systems/site_updates/test_site_dependants.py::test_a_robot_that_has_switched_equals_one_that_was_built_for_the_site[rectangles with scanners]
 a robot moves before it is admitted: test/safety/test_shield.py::test_a_stop_overrules_the_request[reason1]
 a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[1-6]
 a robot moves unheard for ever: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
@@ -183,6 +189,7 @@ a scanner shows a robot of any height: test/worlds/test_true_bodies.py::test_a_r
 a silent computer may be in a parking area: test/systems/shared_log/test_computers.py::test_a_silent_computer_closes_no_parking_area
 a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
+a skipped order halts no robot: test/robot/test_internal_errors.py::test_a_skipped_order_halts_the_robots_until_an_operator_resumes_them
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::test_no_commands_and_no_failure_of_the_node_make_a_vehicle_too_fast[seeds0]
 a speed limit applies to the centre: test/systems/zones/test_speed_limits.py::test_no_source_of_motion_exceeds_a_limit[kinematic-mission-ideal]
@@ -219,6 +226,7 @@ an action counts as published once it is durable: test/flight_record/test_flight
 an allowance is granted in every tick: test/safety/test_tolerances.py::test_a_rover_that_backs_out_along_a_station_comes_nearer_to_it_only_once
 an arm from before the power-on starts a robot: test/systems/operators/test_power_on.py::test_an_arm_from_before_the_power_on_starts_no_robot[direct]
 an echo has four reports at most: test/safety/test_motion_lease.py::test_the_echo_passes_on_many_different_reports
+an entry that has taken effect is skipped: test/robot/test_internal_errors.py::test_an_entry_that_cannot_be_applied_stops_the_robots_and_is_kept_for_a_repaired_program
 an expired lease admits to a zone: test/systems/zones/test_capacity.py::test_a_holder_does_not_enter_once_its_lease_has_expired
 an external controller may drive against a lane: test/robot/test_delegation.py::test_a_controller_cannot_drive_against_a_lane
 an idle robot keeps pushing towards its start: test/systems/tasks/test_task_runs.py::test_idle_robot_that_is_stuck_on_the_way_to_its_start_stops_trying
@@ -234,6 +242,7 @@ an order from before the landing arms a drone: test/robot/test_arm_orders.py::te
 an order to arm lasts for two minutes: test/robot/test_arm_orders.py::test_an_order_is_valid_for_ten_seconds
 an unconfirmed picture counts: test/systems/tasks/surveys/test_retakes.py::test_pictures_beside_a_lane_replace_its_own_only_if_they_exist_and_show_its_whole_strip
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
+an update opens a parking area with a robot in it: test/systems/site_updates/test_parking_areas.py::test_a_parking_area_stays_closed_until_the_robot_in_it_has_started
 another log is reported at once: test/agreement/test_log_identity.py::test_no_member_reports_another_log_that_is_set_aside_promptly
 any answer opens a door: test/systems/zones/test_door_requests.py::test_only_a_plain_answer_to_its_key_lets_a_robot_enter[result1]
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
@@ -275,8 +284,10 @@ no pictures from the edge of a closed space: test/systems/tasks/surveys/test_pho
 no robot goes ahead of another: test/systems/right_of_way/test_priorities.py::test_robot_overtakes_others_but_none_that_escapes[False]
 no teammate hides in a shadow: test/safety/test_teammate_rule.py::test_robots_meet_at_a_blind_corner_without_touching
 one clock sets the time of the log: test/agreement/test_clocks.py::test_time_reports_are_not_journalled_and_change_nothing_else
+one folder changes the site: test/systems/site_updates/test_folders.py::test_a_new_site_needs_most_of_the_robots_that_are_not_away
 one grant counts as that of a quorum: test/safety/test_restarted_witness.py::test_robot_counts_its_travel_from_a_grant_of_the_neighbour_or_of_a_quorum
 one liar too few is trimmed: test/consensus/test_resilient.py::test_extremes_are_discarded_on_each_side_of_the_own_value
+one voter's failure skips an entry: test/robot/test_internal_errors.py::test_a_leader_that_alone_cannot_apply_an_entry_gives_way
 only departures are merged: test/robot/test_membership_ledger.py::test_a_ledger_that_learns_of_a_departure_also_learns_of_the_return_before_it
 other content counts as a repetition: test/ground_station/gateway/test_swarm_client.py::test_a_repetition_returns_the_state_and_other_content_is_a_conflict
 own links near walls rank higher: test/safety/test_topology_control.py::test_link_graph_stays_connected_with_walls_and_relaying[0]
@@ -392,10 +403,12 @@ the gate ignores the speed limits of an update: test/systems/site_updates/test_u
 the gate passes a late command: test/safety/test_gate.py::test_command_passes_only_in_the_period_of_its_step[1-0.0]
 the gate passes any speed: test/safety/test_gate.py::test_excessive_command_is_scaled_down_along_its_arc
 the gateway takes any token: test/ground_station/gateway/test_gateway_http.py::test_nothing_is_read_or_changed_without_the_token[Bearer]
+the joint stage ends while a robot may be parked: test/systems/site_updates/test_parking_areas.py::test_the_last_report_waits_for_a_robot_that_was_parked_after_its_own
 the leader reclaims from a robot inside: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 the lease of a task never expires: test/systems/tasks/board/test_task_board.py::test_silence_of_a_holder_that_is_apart_frees_lanes_but_no_stops[task0-stranded]
 the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_cannot_store_the_ledger_acknowledges_nothing
 the limit of a zone ignores the corners: test/worlds/test_true_bodies.py::test_no_corner_exceeds_the_limit_of_a_zone[0.0]
+the log forgets old sites: test/systems/site_updates/test_folders.py::test_no_number_of_updates_makes_an_old_site_new
 the log takes a part of a batch: test/ground_station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
 the path before a scan does not count: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan

@@ -78,3 +78,83 @@ anybody may update the site:
   new: self._out_of_turn(manifest)
   origin: docs/specification/site-updates.md
   guarantee: site updates
+an update opens a parking area with a robot in it:
+  file: systems/site_updates/excuses.py
+  old: if not config.anywhere or new is None or
+  new: if True or
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+the joint stage ends while a robot may be parked:
+  file: systems/site_updates/component.py
+  old: (stage is UpdateStage.FETCH and robot not in self._parked)
+  new: robot not in self._parked
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a new parking area does not wait for a robot that is cut off:
+  file: systems/site_updates/excuses.py
+  old: 'if opens_parking(new, old):'
+  new: 'if False:'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a restarted robot trusts its parking areas:
+  file: systems/site_updates/component.py
+  old: ' and not may_lack_parking:'
+  new: ':'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a robot keeps the walls that block the radio:
+  file: robot/parts.py
+  old: self.neighbours.follow_site()
+  new: pass
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+the log forgets old sites:
+  file: systems/site_updates/machine.py
+  old: 'if announced.forgets:'
+  new: 'if True:'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a folder proposes its site again:
+  file: systems/site_updates/machine.py
+  old: 'if state.proposed.get(proposal.robot) == digest:'
+  new: 'if False:'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+one folder changes the site:
+  file: systems/site_updates/machine.py
+  old: '> len(fleet):'
+  new: '> 0:'
+  origin: docs/specification/site-updates.md
+  guarantee: site updates
+a replica judges orders by its folder:
+  file: systems/operators/order_syntax.py
+  old: return not self.fleet.proposers_check_world
+  new: return True
+  origin: docs/specification/agreement.md
+  guarantee: S6
+a skipped order halts no robot:
+  file: systems/operators/component.py
+  old: if not skipped or (motion
+  new: if True or (motion
+  origin: docs/specification/agreement.md
+  guarantee: S6
+a replica keeps what a failed entry has changed:
+  file: agreement/skipping.py
+  old: |-
+    self._go_back(index)
+                self.failed = index
+  new: self.failed = index
+  origin: docs/specification/agreement.md
+  guarantee: S6
+one voter's failure skips an entry:
+  file: agreement/skipping.py
+  old: return 2 * len(set(self.witnesses)) > self.voters
+  new: return True
+  origin: docs/specification/agreement.md
+  guarantee: S6
+an entry that has taken effect is skipped:
+  file: agreement/skipping.py
+  old: if self.failed > self._stored else set()
+  new: ''
+  origin: docs/specification/agreement.md
+  guarantee: S6
