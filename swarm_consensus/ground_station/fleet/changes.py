@@ -15,6 +15,7 @@ from swarm_consensus.ground_station.fleet.writing import Made, write_fleet
 from swarm_consensus.network.key_files import PUBLIC
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.assumed_brakes import LIMITED_SINCE, limit_warnings
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.roster import roster_names
@@ -67,6 +68,8 @@ def add(fleet: Path, name: str, vehicle: str, known: Path | None = None) -> Made
     larger = extended(record.world, text, f"with {name} added", record.version)
     record = structs.replace(record, world=text)
     warnings = {*deployment_warnings(larger)} - {*deployment_warnings(scenario)}
+    if record.version >= LIMITED_SINCE:
+        warnings |= {*limit_warnings(larger)} - {*limit_warnings(scenario)}
     if (fleet / name / WORLD).exists():
         raise InputError([f"{fleet / name}: exists; move it away, or choose another name"])
     return replace(write_fleet(fleet, record, known), warnings=tuple(sorted(warnings)))

@@ -28,6 +28,7 @@ from swarm_consensus.ground_station.fleet.world_text import extended, with_robot
 from swarm_consensus.ground_station.fleet.writing import Made, dispatcher_of, write_fleet
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.assumed_brakes import limit_warnings
 from swarm_consensus.scenario.checks.emulation import emulation_warnings
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.fingerprint import takes_updates
@@ -102,7 +103,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
         scenario = parse(text, f"{world} with the fleet's administrator", folder=beside, purpose=purpose_of(path, True))
     navigation_notes = _checked_navigation(scenario, robots, how)
     _writable(out)
-    before, notes = read_record(out), [*deployment_warnings(scenario)]
+    before, notes = read_record(out), [*deployment_warnings(scenario), *limit_warnings(scenario)]
     notes += [*emulation_warnings(scenario), *navigation_notes, *_driver_notes(robots, how)]
     if computer_names(scenario) and is_unicast(how):
         notes.append(_ONE_RECEIVER)

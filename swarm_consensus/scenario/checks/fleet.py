@@ -13,7 +13,6 @@ from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Fault, Scenario, Vehicle
-from swarm_consensus.scenario.assumed_brakes import limit_warnings
 from swarm_consensus.scenario.checks.fields import (
     angle_problems,
     label_problems,
@@ -41,7 +40,6 @@ _REPAIR = "list the robot without 'added', and restart all robots with that worl
 def deployment_warnings(scenario: Scenario) -> Iterator[str]:
     """Yield what is valid in a simulation, but probably not meant for real robots."""
     yield from (*placeholders(scenario), *speed_warnings(scenario), *[mission_summary(scenario)] * gathers(scenario))
-    yield from limit_warnings(scenario)
     yield from map_warnings(scenario)
 
 
