@@ -30,16 +30,20 @@ def add_subcommands(commands: CommandLine) -> None:
         metavar="FILE=N",
         help="this image is the drone's N-th picture in pictures.csv; settles its flight if the times are ambiguous",
     )
+    parser.add_argument(
+        "--guess", action="store_true", help="place images without a time by their order, if their number fits"
+    )
 
 
 def _geotag(args: Namespace) -> int:
     from swarm_consensus.systems.tasks.surveys.geotagging.geotag import geotag, geotag_all, robots_of
 
     if args.robot == "all" and "all" not in robots_of(args.run):
-        report, problems = geotag_all(args.run, args.images, args.known)
-        sys.stdout.write(report)
+        tagged, problems = geotag_all(args.run, args.images, args.known, guess=args.guess)
+        sys.stdout.write(tagged.report)
         if problems:
             raise InputError(problems)
-        return 0
-    sys.stdout.write(f"{geotag(args.run, args.robot, args.images, args.known)}\n")
-    return 0
+    else:
+        tagged = geotag(args.run, args.robot, args.images, args.known, guess=args.guess)
+        sys.stdout.write(f"{tagged.report}\n")
+    return int(tagged.doubtful > 0)

@@ -86,13 +86,16 @@ def test_one_call_takes_the_cards_of_all_drones_and_names_the_one_without(run, c
     assert matched(run) == {f"{robot}_{k + 1:05d}.jpg": k for robot in "ab" for k in range(18)}
 
 
-def test_images_without_a_time_are_matched_only_if_their_number_is_right(run, capsys):
+def test_images_without_a_time_are_matched_only_on_request_and_if_their_number_is_right(run, capsys):
     for k in range(17):
         shoot(run, k)
-    assert main(["geotag", str(run), "b", str(run / "card")]) == 2
+    assert main(["geotag", str(run), "b", str(run / "card"), "--guess"]) == 2
     assert "has 17 images for the 18 pictures of b" in capsys.readouterr().err
     shoot(run, 17)
-    assert main(["geotag", str(run), "b", str(run / "card")]) == 0
+    assert main(["geotag", str(run), "b", str(run / "card")]) == 2
+    assert "--guess places" in capsys.readouterr().err
+    assert not (run / "images").exists()
+    assert main(["geotag", str(run), "b", str(run / "card"), "--guess"]) == 0
     assert matched(run) == {f"b_{k + 1:05d}.jpg": k for k in range(18)}
     assert "18 of them by a guess" in capsys.readouterr().out
 
@@ -199,6 +202,20 @@ def test_images_of_the_last_lane_are_left_out_if_the_clock_gains_one_interval_in
     assert 8 <= unplaced <= 14  # those after the step, and at most their lane
 
 
+@pytest.mark.parametrize("digits", [lambda _: "", lambda time: f"{int(100 * (time % 1)):02d}"], ids=["whole", "cents"])
+@pytest.mark.parametrize("intervals", [-3, -2, -1, 1, 2, 3])
+def test_no_step_of_the_clock_by_whole_intervals_gives_an_image_a_wrong_position(intervals, digits):
+    for first in (5, 30, 47):  # in the first lane, in the middle, and in the last lane
+        exposures = exposed(FIELD[:first]) + exposed(FIELD[first:], 0.4 + 2.3 * intervals, first)
+        assert errors(card_of(FIELD, exposures, digits))[0] == 0, first
+
+
+def test_end_of_a_flight_after_a_step_of_the_clock_is_not_taken_for_its_beginning():
+    times = lanes(100.0, 3.55, turns=(9.4, 9.9, 9.1, 9.6, 9.3, 9.9), pictures=11)
+    for first in range(30, 45):
+        assert errors(card_of(times, exposed(times[:first]) + exposed(times[first:], 6.3, first)))[0] == 0, first
+
+
 def test_repetition_of_the_flight_does_not_win_by_having_no_missing_files():
     own = [each for each in exposed(FIELD, 90_000.4) if each[1] % 9]
     assert errors(card_of(FIELD, [(time, None) for time in FIELD] + own)) == (0, len(own))
@@ -225,7 +242,7 @@ def test_damaged_file_and_second_copy_harm_no_other_image(tmp_path):
     (folder / "backup").mkdir()
     (folder / "backup" / "DSC00009.JPG").write_bytes((folder / "DSC00009.JPG").read_bytes())
     status, said = run_command(tmp_path)
-    assert (status, copied(tmp_path)) == (0, {k: k for k in range(55) if k != 6})
+    assert (status, copied(tmp_path)) == (1, {k: k for k in range(55) if k != 6})
     assert "left out (1), no time in the EXIF data: DSC00007.JPG" in said
 
 
@@ -233,7 +250,7 @@ def test_guess_follows_file_numbers_that_wrap(tmp_path):
     card = card_of(FIELD, exposed(FIELD), first=9990)
     card = Card("field", FIELD, [Shot(shot.name, None, shot.picture) for shot in card.shots])
     write(card, tmp_path)
-    assert "by a guess" in run_command(tmp_path)[1]
+    assert "by a guess" in run_command(tmp_path, "--guess")[1]
     assert judged(card, copied(tmp_path)).wrong == 0
 
 

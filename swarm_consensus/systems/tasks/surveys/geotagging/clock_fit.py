@@ -27,6 +27,7 @@ _USUAL_DRIFT = 1e-4  # s/s
 _CELL_S, _CELLS = 0.005, 400  # of the table of densities
 _ROUNDS = 5
 _STEPS_S = np.linspace(-6.0, 6.0, 49)  # of a clock during a flight
+_SHIFTS = np.array([-3, -2, -1, 1, 2, 3])  # further steps, in intervals: these leave most times on a trigger
 _STEP, _CLEAR_STEP = 0.4 * PAIR, 1.75 * PAIR  # evidence for one: of a further pair, and of two
 _AROUND = np.array([(shift, drift) for shift in (0, -1, 1, -2, 2) for drift in (0, -1, 1, -2, 2)]).T  # steps
 
@@ -102,24 +103,41 @@ def certain_pairs(triggers: Array, card: ImageTimes, fit: Fit, margin: float) ->
 def beyond_a_step(triggers: Array, card: ImageTimes, fit: Fit) -> set[int]:
     """Return the first or the last images of a flight if they fit better to another offset, as if a clock had been set.
 
-    If they fit clearly better, the whole flight is in doubt.
+    If they fit clearly better, or the file numbers show a step back, the whole flight is in doubt.
     """
-    expected = fit.clock.reading(triggers)
-    first, end = card.between(expected[0] - _STEPS_S[-1], expected[-1] + _STEPS_S[-1])
+    interval, expected = usual_interval(triggers), fit.clock.reading(triggers)
+    shifts = interval * _SHIFTS
+    reach = max(_STEPS_S[-1], shifts[-1])
+    first, end = card.between(expected[0] - reach, expected[-1] + reach)
+    if card.is_set_back[first:end].any():
+        return set(fit.images.tolist())
     if end - first - fit.is_likely.sum() < 1:
         return set()
-    evidence = np.zeros((len(_STEPS_S), len(card.times)))
-    for row, step in zip(evidence, _STEPS_S, strict=True):
-        clock = replace(fit.clock, offset=fit.clock.offset + step)
-        pictures, images, gains = _possible_pairs(triggers, card, clock, max(fit.jitter, 3))
-        chosen = _best_chain(pictures, images, gains)
-        row[images[chosen]] = gains[chosen]
-    gained = (evidence - evidence[len(evidence) // 2])[:, first:end]
+    unstepped = _evidence(triggers, card, fit, 0.0)
+    # After a step back by one interval, two images have the time of one picture, and only one of them has a partner.
+    gaps = np.diff(card.times, prepend=-np.inf, append=np.inf)
+    twins = (unstepped == 0.0) & (np.minimum(gaps[:-1], gaps[1:]) < 0.5 * interval)
+    evidence = [_evidence(triggers, card, fit, step) for step in _STEPS_S]
+    evidence += [_evidence(triggers, card, fit, step, twins) for step in shifts]
+    gained = (np.array(evidence) - unstepped)[:, first:end]
     up_to, from_on = gained.cumsum(axis=1).max(axis=0), gained[:, ::-1].cumsum(axis=1).max(axis=0)[::-1]
     if max(up_to.max(), from_on.max()) > _CLEAR_STEP:
         return set(fit.images.tolist())
     is_beyond = np.logical_or.accumulate(from_on > _STEP) | np.logical_or.accumulate(up_to[::-1] > _STEP)[::-1]
     return set((first + np.flatnonzero(is_beyond)).tolist())
+
+
+def _evidence(
+    triggers: Array, card: ImageTimes, fit: Fit, step: float, sharing: np.typing.NDArray[np.bool_] | None = None
+) -> Array:
+    """Return the evidence of each image's pair after a step of the clock, s. Those of `sharing` may share a picture."""
+    clock = replace(fit.clock, offset=fit.clock.offset + step)
+    pictures, images, gains = _possible_pairs(triggers, card, clock, max(fit.jitter, 3))
+    chosen, evidence = _best_chain(pictures, images, gains), np.zeros(len(card.times))
+    evidence[images[chosen]] = gains[chosen]
+    if sharing is not None:
+        np.maximum.at(evidence, images[sharing[images]], gains[sharing[images]])
+    return evidence
 
 
 @cache

@@ -1,7 +1,7 @@
 """``swarm geotag``: matches a drone's image files to its rows of ``pictures.csv``, copies them, and says how.
 
-Images are matched by their times (`image_matching`). Only an image without a time is placed by the order of the file
-names, and that is reported as a guess.
+Images are matched by their times (`image_matching`). Only on request is an image without a time placed by the
+order of the file names.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
 
@@ -39,13 +40,22 @@ _REASONS = {
 }
 _REWRITE = "`swarm report {}` writes it for a survey"
 _SETTLE = "if you know the picture of one of its images, add --known FILE=N"
+_GUESS = "--guess places the images without a time by the order of their names, which a test shot would shift"
 
 
-def geotag(run: Path, robot: str, folder: Path, known: Sequence[str] = ()) -> str:
+class Tagged(NamedTuple):
+    """What a call has done."""
+
+    report: str
+    doubtful: int  # images that are left out, although they may belong to a picture
+
+
+def geotag(run: Path, robot: str, folder: Path, known: Sequence[str] = (), *, guess: bool = False) -> Tagged:
     """Copy the matching images into the run folder under the names in ``geo.txt``; raise `InputError` if none matches.
 
-    Each of `known` is ``FILE=N``: that image is the robot's N-th picture. Returns a report, whose first line has the
-    counts. The other lines have the method, each flight's fit, and the files that are left out.
+    Each of `known` is ``FILE=N``: that image is the robot's N-th picture. With `guess`, images without a time may
+    be placed by their order. The report's first line has the counts. The other lines have the method, each flight's
+    fit, and the files that are left out.
     """
     times, (files, stamps) = _picture_times(run, robot), read_card(folder)
     names = [path.relative_to(folder).as_posix() for path in files]
@@ -56,9 +66,11 @@ def geotag(run: Path, robot: str, folder: Path, known: Sequence[str] = ()) -> st
         if matching.pictures.get(image, picture) != picture or not stamps[image] or flight.clock is None:
             why = "then the times of the other images do not fit" if stamps[image] else "that file has no time"
             raise InputError([f"--known {names[image]}={picture + 1}: {why}; correct it, or leave it out"])
-    guessed = _guessed(matching, len(times))
+    guessable = _guessable(matching, len(times))
+    guessed = guessable if guess else []
     pictures = matching.pictures | {image: image for image in guessed}
     details = [printable(line) for line in _details(matching, guessed, names)]
+    details += [_GUESS] * bool(guessable and not guess)
     if not pictures:
         found = f"has {len(files)} images for the {len(times)} pictures of {robot}, and none can be matched safely"
         raise InputError([f"{folder}: {found}; keep only this robot's images of this run in the folder", *details])
@@ -69,10 +81,11 @@ def geotag(run: Path, robot: str, folder: Path, known: Sequence[str] = ()) -> st
         details.append(f"kept from an earlier call, and not checked: {kept}")
     how = f", {len(guessed)} of them by a guess" if guessed else ""
     rest = f"{len(files) - len(pictures)} match no picture, and {len(missing)} pictures have no image"
-    return "\n".join([f"{len(pictures)} images are in {run / IMAGES}{how}; {rest}", *details])
+    doubtful = sum(image not in pictures and why is not LeftOut.NO_PICTURE for image, why in matching.left_out.items())
+    return Tagged("\n".join([f"{len(pictures)} images are in {run / IMAGES}{how}; {rest}", *details]), doubtful)
 
 
-def geotag_all(run: Path, folder: Path, known: Sequence[str] = ()) -> tuple[str, list[str]]:
+def geotag_all(run: Path, folder: Path, known: Sequence[str] = (), *, guess: bool = False) -> tuple[Tagged, list[str]]:
     """Call `geotag` for each drone of a run, whose images are in the subfolder with its name.
 
     Each of `known` is ``ROBOT/FILE=N``. Returns the report, and the problems of the drones that are left out.
@@ -85,14 +98,17 @@ def geotag_all(run: Path, folder: Path, known: Sequence[str] = ()) -> tuple[str,
     for text in known:
         if text.partition("/")[0] not in robots:
             raise InputError([f"--known is {text!r}, must begin with a drone's folder, as in {robots[0]}/FILE=N"])
-    report, problems = "", list[str]()
+    report, doubtful, problems = "", 0, list[str]()
     for robot in robots:
         stated = [text.removeprefix(f"{robot}/") for text in known if text.startswith(f"{robot}/")]
         try:
-            report += f"{printable(robot)}: {geotag(run, robot, folder / robot, stated)}\n"
+            tagged = geotag(run, robot, folder / robot, stated, guess=guess)
         except InputError as error:
             problems += error.problems
-    return report, problems
+        else:
+            report += f"{printable(robot)}: {tagged.report}\n"
+            doubtful += tagged.doubtful
+    return Tagged(report, doubtful), problems
 
 
 def robots_of(run: Path) -> list[str]:
@@ -132,7 +148,7 @@ def _stated(text: str, names: Sequence[str], pictures: int) -> tuple[int, int]:
     return images[0], round(float(number)) - 1
 
 
-def _guessed(matching: Matching, pictures: int) -> list[int]:
+def _guessable(matching: Matching, pictures: int) -> list[int]:
     """Return the images without a time, if the counts are equal and all other images have matched in name order."""
     timeless = [image for image, why in matching.left_out.items() if why is LeftOut.NO_TIME]
     is_in_order = all(image == picture for image, picture in matching.pictures.items())

@@ -41,6 +41,7 @@ _IMAGE = 3.0  # evidence for a stretch of each image that the flight explains, a
 _STRAIGHT, _BEST = 10.0, 30.0  # most evidence for a stretch, of a flight with at most one turn and of any
 _BETWEEN_TURNS = 12  # least pictures for each turn that counts
 _ENOUGH = 20  # pairs that a fit needs, unless it has three quarters of the pictures
+_BESIDE = 2  # most images in series just outside a fit that explains only a part of its flight
 _FEW = 6  # pairs, below which a flight does not prove its offset
 _NEAR_S = 6.0  # beyond the wander, the most by which its offset may differ from a proven one
 _WANDER_S, _WANDER = 0.7, 1e-4  # s and s/s, by which the offset changes between flights unless a clock is set
@@ -189,6 +190,10 @@ def _fitted(candidate: _Candidate, triggers: Array, card: ImageTimes) -> list[_C
     evidence = _STATED if candidate.stated else _resemblance(triggers, pairs, images, density)
     is_trusted = stretch.is_complete and pairs >= min(0.75 * len(triggers), _ENOUGH)
     is_trusted = is_trusted and strays <= 1.0 + 2.0 * _FAULTY * pairs and float(best.densities.mean()) > _POOR
+    if pairs < 0.75 * len(
+        triggers
+    ):  # the images may continue a series, whose other part a step of the clock has shifted
+        is_trusted = is_trusted and images - pairs - strays <= _BESIDE
     return [
         _Candidate(candidate.flight, stretch, evidence + score, fit, is_trusted)
         for fit, score in zip(fits, scores.tolist(), strict=True)
@@ -291,7 +296,7 @@ def _possible_fits(candidates: list[_Candidate], deficits: Array, flights: int) 
 def _is_flawless(possible: list[list[_Possible]], pictures: int, card: ImageTimes) -> bool:
     """Return whether the best fits pair every picture with an image of its own, and leave no image over."""
     paired = [image for own in possible if own and own[0].is_trusted for image in own[0].fit.images.tolist()]
-    return len(set(paired)) == pictures == len(card.times) and bool(card.is_ordered.all())
+    return len(set(paired)) == pictures == len(card.times) and bool((card.is_ordered & ~card.is_set_back).all())
 
 
 def _agreed(possible: list[_Possible], triggers: Array, card: ImageTimes) -> set[tuple[int, int]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 from typing import TypeAlias
 
 import numpy as np
@@ -27,6 +28,7 @@ class ImageTimes:
     times: Array  # s, the middle of the interval that its stamp stands for
     resolution: Indices  # the length of that interval, as an index of `RESOLUTIONS`
     is_ordered: NDArray[np.bool_]  # false if another has the same stamp, and their names do not show which came first
+    is_set_back: NDArray[np.bool_]  # the file before it has a later time, so the clock was set between the two
 
     def between(self, start: Array | float, end: Array | float) -> tuple[Indices, Indices]:
         """Return the first index and the index after the last of the images in each interval of time, s."""
@@ -51,7 +53,16 @@ def image_times(stamps: Sequence[Stamp | None]) -> ImageTimes:
     times += 0.5 * RESOLUTIONS[resolution]
     order = np.lexsort((files, times))
     files, is_ordered = _untied(files[order], times[order], len(stamps))
-    return ImageTimes(files, times[order], resolution[order], is_ordered)
+    return ImageTimes(files, times[order], resolution[order], is_ordered, _set_back(files, times[order]))
+
+
+def _set_back(files: Indices, times: Array) -> NDArray[np.bool_]:
+    """Return which images follow a short step back of the clock. Where file numbers wrap, the times do not overlap."""
+    by_name, found = files.argsort(), np.zeros(len(files), dtype=bool)
+    runs = np.split(by_name, np.flatnonzero(np.diff(times[by_name]) < 0.0) + 1)
+    for before, after in pairwise(runs):
+        found[after[0]] = times[before[-1]] - times[after[0]] < PAUSE_S and times[after[-1]] > times[before[0]]
+    return found
 
 
 def _untied(files: Indices, times: Array, count: int) -> tuple[Indices, NDArray[np.bool_]]:
