@@ -26,7 +26,10 @@ def swarm(tmp_path: Path) -> Iterator[tuple[dict[str, Member], Node]]:
         nodes = {name: Node(name, start_parameter_services=False, enable_rosout=False) for name in (*NAMES, "client")}
         for node in nodes.values():
             loop.add(node)
-        robots = {name: Member(name, NAMES, TopicTransport(nodes[name], name, NAMES), tmp_path) for name in NAMES}
+        robots = {
+            name: Member(name, NAMES, TopicTransport(nodes[name], name, NAMES), tmp_path, unauthenticated=True)
+            for name in NAMES
+        }
         offer_locks(nodes["scout"], robots["scout"], ["dock"])
         thread = threading.Thread(target=loop.run)
         thread.start()

@@ -2,7 +2,7 @@
 
 ```python
 peers = {"scout": ("10.0.0.1", 47100), "digger": ("10.0.0.2", 47100), "hauler": ("10.0.0.3", 47100)}
-with Member("scout", peers, Udp("scout", peers), "facts") as me:
+with Member("scout", peers, Udp("scout", peers), "facts", keys="~/.swarm/keys") as me:
     with me.lock("dock") as turn:  # blocks until the lock is granted
         while charging() and turn.holds:
             ...
@@ -168,14 +168,17 @@ class Member:
         Raft and lease timing, in ticks of 1/20 s. Must be the same on every member.
     keys
         A folder of ``swarm keys`` with this member's private key and every member's public key. The member then
-        accepts only authenticated messages. Give keys to all members or to none.
+        accepts only authenticated messages. Give keys to all members or to none. Only members on a loopback address
+        run without them, unless they are `unauthenticated`.
     group
         A name that tells this group from others with the same members and keys. Must be the same on every member.
+    unauthenticated
+        True runs without keys on any transport. Whoever can send on it can then take locks and write to the log.
 
     Raises
     ------
     InputError
-        If `name` is not among the peers, or a peer's name is longer than 64 bytes.
+        If `name` is not among the peers, a peer's name is longer than 64 bytes, or `keys` are needed.
     KeyFault
         If a key is missing or unusable.
     StorageError
@@ -194,6 +197,7 @@ class Member:
         *,
         keys: str | Path | None = None,
         group: str = "",
+        unauthenticated: bool = False,
     ) -> None:
         self.names = sorted(set(peers))
         if name not in self.names:
@@ -202,6 +206,9 @@ class Member:
             raise InputError(
                 f"peers: '{peer[:20]}...' is too long, must be at most {MEMBER_NAME} bytes" for peer in long
             )
+        if keys is None and len(self.names) > 1 and not (unauthenticated or getattr(transport, "is_loopback", False)):
+            repair = f"run 'swarm keys new {name}' and pass keys=FOLDER, or unauthenticated=True on a trusted network"
+            raise InputError([f"member '{name}' has no keys, so anybody on the network could forge messages; {repair}"])
         key_folder = None if keys is None else Path(keys).expanduser()
         self._datagrams = MemberWire(name, self.names, group, key_folder, transport.send)
         disk = open_disk(Path(folder), name, founders(len(self.names)))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from ipaddress import ip_address
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.utilities.datagram import DatagramSocket
@@ -33,6 +34,11 @@ class Udp:
             raise InputError(
                 [f"member '{own}' can't listen at {where}: {error}; give it a free port of its own"]
             ) from error
+
+    @property
+    def is_loopback(self) -> bool:
+        """Whether only this computer can reach the socket."""
+        return ip_address(self._socket.getsockname()[0]).is_loopback
 
     def send(self, to: str, data: bytes) -> None:
         """Send a datagram, or drop it on a socket error."""

@@ -6,7 +6,7 @@ import gzip
 import socket
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
 
@@ -100,7 +100,10 @@ def test_failing_transport_is_reported_to_callers(tmp_path: Path) -> None:
         def receive(self) -> list[bytes]:
             raise OSError("unplugged")
 
-    with Member("scout", NAMES, Unplugged(), tmp_path) as scout, pytest.raises(AgreementError, match="unplugged"):
+    with (
+        Member("scout", NAMES, Unplugged(), tmp_path, unauthenticated=True) as scout,
+        pytest.raises(AgreementError, match="unplugged"),
+    ):
         scout.log.append("x", PATIENCE_S)
 
 
@@ -185,3 +188,19 @@ def test_folders_of_version_0_2_keep_their_lines_and_tokens(
         assert member.log.append(f"{name} last", PATIENCE_S) == number
         assert [author for author, line in member.log if line.startswith(author.encode())][number - 1 :] == [name]
     assert turn_of(members[0]) > token
+
+
+def test_member_that_others_can_reach_needs_keys(tmp_path: Path) -> None:
+    class Radio:
+        send = close = staticmethod(lambda *_: None)
+        receive = list
+
+    with pytest.raises(InputError, match=r"has no keys.* 'swarm keys new scout'.* unauthenticated=True"):
+        Member("scout", NAMES, Radio(), tmp_path)
+    assert not any(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(("host", "is_loopback"), [("127.0.0.1", True), ("localhost", True), ("", False)])
+def test_only_a_loopback_address_counts_as_unreachable(host: str, is_loopback: bool) -> None:
+    with closing(Udp("scout", {"scout": (host, 0)})) as transport:
+        assert transport.is_loopback == is_loopback
