@@ -13,6 +13,7 @@ from pathlib import Path
 from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.checkpoints import CHECKPOINTS, claimed
+from swarm_consensus.run.own_results import may_replace, note_written
 from swarm_consensus.utilities.whole_file import PARTIAL
 
 logger = logging.getLogger("swarm_consensus")
@@ -22,27 +23,27 @@ _FILES = _FIRST | {"verdict.json", "series.npz", "recording.mcap", "metadata.yam
 _FILES |= {"world.png", "video.mp4", "map.yaml", "map.pgm", "metadata.tmp", "site.yaml", CHECKPOINTS}
 _FILES |= {"floor_plan.yaml", "floor_plan.pgm", "floor_plan.png", "floor_plan.building.yaml", "pictures.csv", "geo.txt"}
 _FILES |= {name + PARTIAL for name in _FILES}
-_created: set[Path] = set()  # the named folders of this process's runs
+_FIGURES = ("figures/*.pdf", "figures/*.svg", "figures/*.png")
 
 
 def create_folder(out: str | Path | None, name: str, seed: int, *, overwrite: bool | None = False) -> Path:
     """Create an empty run folder, or raise `InputError` if it is not empty or not writable.
 
     If `out` is None, the folder is ``runs/<name>-seed<seed>``, with a numeric suffix if that exists. With
-    `overwrite`, `out` may hold an earlier run: the files of that run are deleted, and any others stay. None
+    `overwrite`, `out` may hold an earlier run: its files and figures are deleted, and any others stay. None
     allows that only for a run of this process, so that a notebook cell can run twice and older results are safe.
     """
     try:
         if out is None:
             return _claim(Path("runs"), f"{name}-seed{seed}")
         folder = Path(out)
-        if (folder.resolve() in _created if overwrite is None else overwrite) and _holds_a_run(folder):
+        if may_replace(folder, overwrite) and _holds_a_run(folder):
             _clear(folder)
         elif folder.is_dir() and any(folder.iterdir()):
             other = ", or pass overwrite=True" if overwrite is None and _holds_a_run(folder) else ""
             raise InputError([f"--out {folder}: the folder is not empty; name another one{other}"])
         folder.mkdir(parents=True, exist_ok=True)
-        _created.add(folder.resolve())
+        note_written(folder)
     except OSError as error:
         place = "runs" if out is None else f"--out {out}"
         raise InputError([f"{place}: {(error.strerror or str(error)).lower()}"]) from None
@@ -63,6 +64,8 @@ def _clear(folder: Path) -> None:
             shutil.rmtree(folder / FOLDER)
         for name in _FILES:
             (folder / name).unlink(missing_ok=True)
+        for path in [path for pattern in _FIGURES for path in folder.glob(pattern)]:
+            path.unlink()
 
 
 def _claim(parent: Path, name: str) -> Path:

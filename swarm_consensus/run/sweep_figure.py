@@ -17,6 +17,7 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.evaluation.law_plots import predicted_decay
 from swarm_consensus.evaluation.paper import COLUMN, FORMATS, save_figure
 from swarm_consensus.evaluation.plots import BLACK, PALETTE
+from swarm_consensus.run.own_results import may_replace, note_written
 from swarm_consensus.run.settings import label
 from swarm_consensus.run.sweep_metrics import Arrays
 from swarm_consensus.utilities.arrays import Array
@@ -104,6 +105,8 @@ class SweepFigure:
         folder = next(each for each in path.absolute().parents if each.exists())
         if path.is_dir() or not folder.is_dir() or not os.access(folder, os.W_OK):
             raise InputError([f"--plot {path}: no file can be written there; name another one"])
+        if path.exists() and not may_replace(path, None):
+            raise InputError([f"--plot {path}: exists; name a new file, or delete it"])
         self.path = path
         self.series = series
         self._scale = scale
@@ -121,6 +124,7 @@ class SweepFigure:
         self.path.parent.mkdir(parents=True, exist_ok=True)
         with mpl.rc_context(_STYLE), replacing(self.path) as partial:
             save_figure(self.draw(), partial, self._format)
+        note_written(self.path)
 
     def draw(self) -> Figure:
         """Return the figure."""

@@ -12,7 +12,7 @@ from swarm_consensus.motion.mapping.tiles import CELL, TILE, Cells, Key
 
 NAV2_FILES = ("map.yaml", "map.pgm")
 MOST_CELLS = 25_000_000  # 500 x 500 m at full resolution
-_GREYS = np.array([205, 254, 0], dtype=np.uint8)  # by state, as map_saver writes them
+GREYS = np.array([205, 254, 0], dtype=np.uint8)  # by state, as map_saver writes them
 _OCCUPANCY = np.array([-1, 0, 100], dtype=np.int8)  # by state, in nav_msgs/OccupancyGrid
 
 
@@ -26,15 +26,15 @@ class Grid:
         """Return the data of a nav_msgs/OccupancyGrid: rows from south to north."""
         return _OCCUPANCY[self.cells.T].ravel()
 
-    def nav2_files(self) -> dict[str, bytes]:
+    def nav2_files(self, names: tuple[str, str] = NAV2_FILES) -> dict[str, bytes]:
         """Return a trinary Nav2 map, by file name."""
         (x, y), (width, height) = self.origin, self.cells.shape
         plan = (
-            f"image: {NAV2_FILES[1]}\nmode: trinary\nresolution: {self.resolution:g}\norigin: [{x:.1f}, {y:.1f}, 0]\n"
+            f"image: {names[1]}\nmode: trinary\nresolution: {self.resolution:g}\norigin: [{x:.1f}, {y:.1f}, 0]\n"
             "negate: 0\noccupied_thresh: 0.65\nfree_thresh: 0.196\n"  # 0.25 would turn unknown cells into free ones
         )
-        image = f"P5\n{width} {height}\n255\n".encode() + _GREYS[self.cells.T[::-1]].tobytes()
-        return dict(zip(NAV2_FILES, (plan.encode(), image), strict=True))
+        image = f"P5\n{width} {height}\n255\n".encode() + GREYS[self.cells.T[::-1]].tobytes()
+        return dict(zip(names, (plan.encode(), image), strict=True))
 
 
 def grid_of(tiles: Mapping[Key, Cells], most: int = MOST_CELLS) -> Grid | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import os
 import reprlib
 import time
 import weakref
@@ -40,6 +41,7 @@ from swarm_consensus.run.interrupts import deferred_interrupts
 from swarm_consensus.run.journal import InputJournal, Replayable, entries
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
+from swarm_consensus.run.own_results import may_replace, note_written
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario.disks import Disks
 
@@ -466,16 +468,17 @@ class Simulation(Replayable):
         self._journal.add(("series",))
         return self._record.series()
 
-    def save(self, out: str | Path | None = None) -> Run:
+    def save(self, out: str | Path | None = None, *, overwrite: bool | None = None) -> Run:
         """Write a run folder with the report and the recording of the steps so far, as ``swarm run`` does.
 
-        An earlier run in `out` is replaced. None creates a new folder in ``runs``.
+        Without `out`, it is a new folder in ``runs``. An earlier run in `out` raises `InputError`, unless `overwrite`
+        is true. By default, only a run of this process is replaced.
         """
-        engine, options = self._engine, replace(self._options, out=out)
+        engine, options = self._engine, replace(self._options, out=out, overwrite=overwrite)
         if engine.tick == 0:
             raise SwarmError("there is nothing to save before the first step; call step() or run()")
         verdict = self.verdict()
-        folder = create_folder(options.out, self.scenario.name, options.seed, overwrite=True)
+        folder = create_folder(options.out, self.scenario.name, options.seed, overwrite=options.overwrite)
         with reporting_full_disk(folder):
             self._record.save_world(folder)
             (folder / "log.txt").write_text("".join(f"{note}\n" for note in verdict.notes), encoding="utf-8")
@@ -483,15 +486,24 @@ class Simulation(Replayable):
                 Film(engine.world, folder, self.scenario, self.state.names, moving=False).finish(engine.time)
             return self._record.save(folder, verdict)
 
-    def save_figures(self, folder: str | Path, file_format: str = "pdf") -> list[Path]:
+    def save_figures(
+        self, folder: str | Path, file_format: str = "pdf", *, overwrite: bool | None = None
+    ) -> list[Path]:
         """Write each plot of the report into a folder, as ``swarm report --figures`` does, and return the paths.
 
         `file_format` is "pdf", "svg" or "png". Raises `InputError` for another, or if the folder cannot be written.
+        `overwrite` applies to existing files as in `save`.
         """
         if self._engine.tick == 0:
             raise SwarmError("there is nothing to plot before the first step; call step() or run()")
-        figures = figures_of(self._record.scenario, self.verdict(), self.series(), site=self._record.last_site)
-        return write_figures(figures, Path(folder), file_format)
+        figures = [*figures_of(self._record.scenario, self.verdict(), self.series(), site=self._record.last_site)]
+        for path in (Path(folder, f"{figure.name}.{file_format}") for figure in figures):
+            if os.path.exists(path) and not may_replace(path, overwrite):
+                raise InputError([f"{path}: exists; name another folder, or pass overwrite=True"])
+        paths = write_figures(figures, Path(folder), file_format)
+        for path in paths:
+            note_written(path)
+        return paths
 
     def plot(self, axes: Axes | None = None) -> Axes:
         """Draw the map with the paths so far on matplotlib axes, by default those of a new pyplot figure."""

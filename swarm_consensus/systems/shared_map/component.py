@@ -25,6 +25,7 @@ from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.systems.shared_map.gossip import Gossip
 from swarm_consensus.systems.shared_map.messages import TOPIC
 from swarm_consensus.systems.shared_map.replica import MapReplica
+from swarm_consensus.systems.shared_map.saving import save_map
 from swarm_consensus.systems.shared_map.status import MapStatus
 
 _REVIEW_S = 0.5  # period of reviewing the tiles within the scanners' range
@@ -108,9 +109,8 @@ class SharedMapComponent(SystemComponent, SiteFollower):
         return grid_of({key: tile for key in keys if (tile := self._site.sensed(key)) is not None}, most)
 
     def close(self) -> None:
-        grid = self.grid()
-        for name, data in ({} if grid is None else grid.nav2_files()).items():
-            self._disk.save(name, data)
+        if (grid := self.grid()) is not None:
+            save_map(self._disk, grid)
 
     def _in_range(self, x: float, y: float) -> set[Key]:
         columns, rows = [
