@@ -10,7 +10,7 @@ quantities: [{name: heat, unit: °C, law: maximum, source: field, field: {base: 
 agreement:
   voters: [rover]
   jobs:
-    - {name: report, every_s: 10}
+    - {name: report, every_s: 10, missed: each}
     - {name: alarm, when: {quantity: heat, above: 30, quiet_s: 100}}
 faults:
   - {robot: rover_2, crash_s: 20.2, restart_s: 35}

@@ -18,7 +18,10 @@ robots:
 mission: {behaviour: patrol, points_m: [[-12, 7], [-6, 7], [0, 7], [6, 7], [12, 7], [12, -7], [6, -7], [0, -7], [-6, -7], [-12, -7]]}
 agreement:
   permits: {lease_s: 12, renew_s: 1, delay_s: 2}
-  jobs: [{name: report, every_s: 10}, {name: weather, every_s: 15}, {name: backup, every_s: 20}]
+  jobs:
+    - {name: report, every_s: 10, missed: each}
+    - {name: weather, every_s: 15, missed: each}
+    - {name: backup, every_s: 20, missed: each}
 squads: {size: 8, barrier_s: 12}
 battery: {capacity_j: 900, idle_w: 1, motion_j_m: 5, charge_w: 60, start: {a_3: 0.45, b_3: 0.45, c_3: 0.45, d_3: 0.45, e_3: 0.45, f_3: 0.45, a_4: 0.55, c_4: 0.55}}
 docks:

@@ -59,7 +59,9 @@ def scenario() -> Scenario:
         "agreement": {
             "message_bytes": 600,
             "permits": {"lease_s": 12, "renew_s": 1, "delay_s": 2},
-            "jobs": [{"name": f"job_{number}", "every_s": 10 + 5 * (number % 3)} for number in range(5)],
+            "jobs": [
+                {"name": f"job_{number}", "every_s": 10 + 5 * (number % 3), "missed": "each"} for number in range(5)
+            ],
         },
         "squads": {"size": 10, "barrier_s": 14},
         "battery": {

@@ -141,7 +141,7 @@ class FormationRecord:
 
 def assigns_slots(scenario: Scenario) -> bool:
     """Return whether the robots choose their slots. Under a user's law, each has the slot at its place in the file."""
-    return scenario.mission.behaviour == "formation"
+    return scenario.mission.behaviour == "formation" or bool(scenario.expect.any_slots)
 
 
 def judged_times(scenario: Scenario, times: Array) -> NDArray[np.bool_]:

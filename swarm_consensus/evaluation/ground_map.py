@@ -14,7 +14,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import band_of
+from swarm_consensus.scenario.terrain import band_of, wall_height
 from swarm_consensus.scenario.world import is_present, is_temporary, roof_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
@@ -70,16 +70,20 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
 
 def ground_of(scenario: Scenario) -> list[DrawnShape]:
     """Return the geofence, walls, docks and zones for RViz and Foxglove."""
-    known = [each for each in scenario.obstacles if each.known]
-    walls = [(_corners(each), 0.01 if each.keep_out else roof_of(each)) for each in known]  # zones are flat
+    known, highest = [each for each in scenario.obstacles if each.known], wall_height(scenario)
+    walls = [(_corners(each), 0.01 if each.keep_out else _roof(each, highest)) for each in known]  # zones are flat
     others = [
-        unmapped(number, _corners(each), roof_of(each))
+        unmapped(number, _corners(each), _roof(each, highest))
         for number, each in enumerate(scenario.obstacles)
         if not each.known and not is_temporary(each)
     ]
     docks = [(each.position_m, each.reach_m) for each in scenario.docks]
     zones = [shape for number, mark in enumerate(zone_marks(scenario)) for shape in _zone_shapes(number, mark)]
     return [*ground(fence_corners(scenario.bounds_m), walls, docks), *others, *zones]
+
+
+def _roof(obstacle: Obstacle, highest: float) -> float:
+    return highest if obstacle.height_m is None else roof_of(obstacle)
 
 
 def _zone_shapes(number: int, mark: ZoneMark) -> Iterator[DrawnShape]:
@@ -96,6 +100,7 @@ class MovingScenery:
 
     def __init__(self, scenario: Scenario) -> None:
         self._obstacles = [(number, each) for number, each in enumerate(scenario.obstacles) if is_temporary(each)]
+        self._highest = wall_height(scenario)  # m
         self.crowd: Crowd | None = None
         if scenario.pedestrians:
             from swarm_consensus.simulation import pedestrians as walking  # noqa: PLC0415 - few worlds have any
@@ -108,7 +113,8 @@ class MovingScenery:
     def at(self, time: float) -> list[DrawnShape]:
         """Return the shapes for RViz and Foxglove at a time, s."""
         found = [
-            unmapped(n, _corners(each), roof_of(each), present=is_present(each, time)) for n, each in self._obstacles
+            unmapped(n, _corners(each), _roof(each, self._highest), present=is_present(each, time))
+            for n, each in self._obstacles
         ]
         if self.crowd is not None:
             found.append(pedestrians(self.crowd.at(time), float(self.crowd.radius.mean())))

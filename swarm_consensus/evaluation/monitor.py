@@ -156,7 +156,9 @@ class Monitor:
     def _keep_to(self, scenario: Scenario) -> None:
         self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
         self._is_box = len(scenario.bounds_m) == 2
-        closed = [each.polygon_m for each in scenario.obstacles if each.known and math.isinf(top_of(each))]
+        flies = any(robot.model.dims == 3 for robot in self._robots)  # a rover in a wall is a contact
+        listed = [each for each in scenario.obstacles if flies or each.keep_out or not each.fly_over]
+        closed = [each.polygon_m for each in listed if each.known and math.isinf(top_of(each))]
         self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
         shapely.prepare([self._fence, self._closed])
         self._low, self._high = _bounds(self._fence, scenario, self._robots)
@@ -335,13 +337,13 @@ class Monitor:
 
     def _formation_errors(self, position: Array, times: Sequence[float]) -> list[float]:
         """Return the series of the formation error for a batch, m, and update the record of its expectation."""
-        is_assigned = assigns_slots(self.scenario)
-        errors: list[float] = []
-        if is_assigned or self.formation is not None:
+        if assigns_slots(self.scenario):
             errors = [self.formation_error(*each) for each in zip(position, times, strict=True)]
+        else:
+            errors = self._formation.errors_in_order(position, self.alive, times).tolist()
         if self.formation is not None:
             self.formation.add(times, errors)
-        return errors if is_assigned else self._formation.errors_in_order(position, self.alive, times).tolist()
+        return errors
 
     def _count_active(self, records: Sequence[TickRecord]) -> None:
         active, counts = self.series.active, [_kinds(record) for record in records]
@@ -407,7 +409,11 @@ class Monitor:
 
     def formation_error(self, position: Array, time: float) -> float:
         """Return the largest distance of a live robot from its formation slot at a time in s, m; 0 without slots."""
-        return self._formation.error(position, self.alive & self._moves, time) if self.scenario.mission.slots_m else 0.0
+        if not self.scenario.mission.slots_m:
+            return 0.0
+        if assigns_slots(self.scenario):
+            return self._formation.error(position, self.alive & self._moves, time)
+        return float(self._formation.errors_in_order(position[None], self.alive, [time])[0])
 
     def _at(self, step: int) -> float:
         """Return the time after a physics step of the current batch, s."""

@@ -409,10 +409,10 @@ def _sections(
 
 
 def _formation_plot(scenario: Scenario) -> tuple[Any, ...]:
-    """Return the caption, the function and its arguments. The bound is shown only if it applies to this measure."""
+    """Return the caption, the function and its arguments."""
     most, is_assigned = scenario.expect.formation_error_m, assigns_slots(scenario)
     caption = "Formation error" if is_assigned else "Formation error, with the slots in the robots' order"
-    bounds = [(most, "expected")] if is_assigned and most is not None else []
+    bounds = [(most, "expected")] if most is not None else []
     return caption, plots.over_time, "formation_error", "formation error, m", bounds
 
 

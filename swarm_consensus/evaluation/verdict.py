@@ -187,11 +187,12 @@ def judge(
     touches, contacts = len(contacts), collisions(monitor, contacts)
     metrics = ({"station_contacts": touches - len(contacts)} if touches > len(contacts) else {}) | metrics
     first = "; ".join(f"{c.first} and {c.second} at {c.time:.2f} s" for c in contacts[:3])
-    found += at_most("contacts", expect.contacts, len(contacts), first)
+    if contacts or expect.contacts is not None:
+        found += at_most("contacts", expect.contacts or 0, len(contacts), first)
     if expect.min_separation_m is not None:
         found.append(_separation(expect.min_separation_m, monitor))
-    if expect.inside_fence is not None:
-        found.append(_yes("inside_fence", expect.inside_fence, monitor.outside is None, _when(monitor.outside)))
+    if monitor.outside is not None or expect.inside_fence is not None:
+        found.append(_inside(monitor.outside, may_leave=expect.inside_fence is False))
     if expect.arrived_within_m is not None:
         found.append(_arrived(scenario, monitor))
     for each in monitor.judges:
@@ -229,6 +230,11 @@ def collisions(monitor: Monitor, contacts: Sequence[Contact]) -> Sequence[Contac
 
 def _yes(name: str, wanted: bool, found: bool, detail: str) -> Expectation:
     return Expectation(name, "yes" if wanted else "no", "yes" if found else "no", wanted == found, detail)
+
+
+def _inside(outside: Extreme | None, *, may_leave: bool) -> Expectation:
+    found = _yes("inside_fence", True, outside is None, _when(outside))
+    return replace(found, bound="yes or no", held=True) if may_leave else found
 
 
 def _connected(wanted: bool, monitor: Monitor) -> Expectation:

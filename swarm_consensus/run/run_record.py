@@ -29,7 +29,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
-from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.reading.loading import dump_for_run
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.engine import Engine
@@ -189,8 +189,8 @@ class RunRecord:
         """Write ``world.yaml``, which robots in their own process read before the run. Repeat it after a change."""
         scenario, files = with_floor_plan(self.scenario)
         if (site := self.last_site) is not None:
-            files[LAST_SITE] = dump(site).encode()
-        for name, data in (files | {"world.yaml": dump(scenario).encode()}).items():
+            files[LAST_SITE] = dump_for_run(site).encode()
+        for name, data in (files | {"world.yaml": dump_for_run(scenario).encode()}).items():
             with replacing(folder / name) as path:
                 path.write_bytes(data)
 

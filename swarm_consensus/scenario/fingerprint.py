@@ -19,6 +19,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario, Strict
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.world import USUAL_HEIGHT, Obstacle
 
 SCANNER_UNCOMPARED = "no_return last_beam_first cloud_heights like"
 # Each key of these sections is compared on its own. A robot whose file lacks such a section must still name the keys
@@ -55,14 +56,19 @@ def fingerprint_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Fingerp
         elif key not in ("robots", "vehicles", "obstacles"):
             settings[key] = _plain(value)
     del settings["control"], settings["radio"]  # always present
-    known = [each for each in scenario.obstacles if each.known]
+    if scenario.control.stacked_flight == "implied":  # the release that stored the world left it out
+        settings["control.stacked_flight"] = None
+    if scenario.agreement is not None and scenario.agreement.jobs:
+        settings["agreement.jobs"] = [_job(each) for each in scenario.agreement.jobs]
+    flies = any(robot.model.dims == 3 for robot in founders)
+    known = [_obstacle(each, flies, scenario.radio.walls == "block") for each in scenario.obstacles if each.known]
     starts = [[robot.position.tolist(), robot.heading] for robot in founders]
     settings |= {
         "bounds_m": _ring(fence_corners(scenario.bounds_m).tolist()),
         "armed": False if scenario.armed is False else None,  # true is the default of releases up to 0.6.0
         "map": scenario.included_map and scenario.included_map.digest,
         "parking_m": sorted(map(_ring, scenario.parking_m)) or None,
-        "obstacles": sorted([_plain(each) | {"polygon_m": _ring(each.polygon_m)} for each in known], key=str) or None,
+        "obstacles": sorted(known, key=str) or None,
         ROSTER: [robot.name for robot in founders],
         "vehicle": [_vehicle(robot) for robot in founders],
         "start": _plain(starts) if scenario.control.starts == "file" else None,
@@ -70,6 +76,20 @@ def fingerprint_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Fingerp
         "passages": (scenario.control.separation == "scanner" and any(e.model.footprint for e in founders)) or None,
     }
     return Fingerprint.of(settings, SITE_SECTIONS if takes_updates(scenario) else ())
+
+
+def _obstacle(obstacle: Obstacle, flies: bool, blocks_radio: bool) -> Any:
+    """Return an obstacle's values. The lack of a height counts only in a fleet that `flies`."""
+    if obstacle.height_m is None and flies and not obstacle.keep_out:
+        obstacle = msgspec.structs.replace(obstacle, fly_over=False, height_m=math.inf if blocks_radio else None)
+    elif obstacle.height_m == USUAL_HEIGHT:
+        obstacle = msgspec.structs.replace(obstacle, height_m=None)
+    return _plain(obstacle) | {"polygon_m": _ring(obstacle.polygon_m)}
+
+
+def _job(job: Any) -> Any:
+    """Return a job's values. ``missed: each`` is left out, as the default of releases up to 0.6.0."""
+    return _plain(msgspec.structs.replace(job, missed=None if job.missed == "each" else "latest"))
 
 
 def _vehicle(robot: PlacedRobot) -> Any:

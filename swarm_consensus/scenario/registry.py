@@ -12,7 +12,7 @@ SHIPPED = {
     "expect.job_effects expect.resumes_within_s",
     "squads": "squads expect.barriers_at_least",
     "jobs": "agreement",
-    "operators": "operators commands attackers security armed expect.dismissed_obeyed_s expect.orders_agree "
+    "operators": "operators commands attackers security armed=False expect.dismissed_obeyed_s expect.orders_agree "
     "expect.fenced_within_s expect.disarmed_within_s",
     "decisions": "decisions expect.decided_alike expect.met_within_m",
     "files": "bundle expect.active_by_s",

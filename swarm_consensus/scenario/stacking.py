@@ -10,28 +10,32 @@ import numpy as np
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of, models_of
+from swarm_consensus.scenario.partly import Harmless
 from swarm_consensus.scenario.placement import separation
 from swarm_consensus.scenario.roster import goal_named, names_of
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
 
+REPAIR = "move them apart, or set it to true if a failed drone may land on the robot below"
 _LEVEL = 0.05  # m, difference in altitude up to which two places are side by side
 _Place = tuple[str, Sequence[float], VehicleModel]  # with the field that gives it
 
 
 def is_stacked(scenario: Scenario) -> bool:
-    """Return ``control.stacked_flight``, which by default is true if the file puts one robot above another."""
-    chosen = scenario.control.stacked_flight
-    return bool(_stacked_places(scenario)) if chosen is None else chosen
+    return bool(scenario.control.stacked_flight)
 
 
 def stacking_problems(scenario: Scenario) -> Iterator[str]:
-    if scenario.control.stacked_flight is False and (found := _stacked_places(scenario)):
-        yield f"control.stacked_flight is false, but {found}; move them apart, or set it to true"
+    if is_stacked(scenario):
+        return
+    if found := stacked_starts(scenario):
+        yield f"control.stacked_flight is not true, but {found}; {REPAIR}"
+    elif found := stacked_goals(scenario):
+        yield Harmless(f"control.stacked_flight is not true, but {found}; {REPAIR}")
 
 
 def stacking_notes(scenario: Scenario) -> Iterator[str]:
-    if not any(map(_lands, models_of(scenario))):
+    if not any(map(lands, models_of(scenario))):
         return
     highest = band_of(scenario)[1]
     low = [index for index, each in enumerate(scenario.obstacles) if top_of(each) < highest]
@@ -41,38 +45,44 @@ def stacking_notes(scenario: Scenario) -> Iterator[str]:
             "their radio or node fails; set fly_over to false where that is not safe"
         )
     if is_stacked(scenario):
-        why = "" if scenario.control.stacked_flight else f", because {_stacked_places(scenario)}"
-        yield f"control.stacked_flight is true{why}: a drone whose radio or node fails may land on a robot below it"
+        yield "control.stacked_flight is true: a drone whose radio or node fails may land on a robot below it"
 
 
-def _lands(model: VehicleModel) -> bool:
+def lands(model: VehicleModel) -> bool:
+    """Return whether a vehicle has an autopilot, which lands it where it is after a failure."""
     return model.dims == 3 and model.trails
 
 
-def _stacked_places(scenario: Scenario) -> str:
-    """Return a text on the first two starts or goals that share a column; '' if there are none."""
-    if not any(map(_lands, models_of(scenario))):
-        return ""
+def stacked_starts(scenario: Scenario) -> str:
+    """Return a text on the first two starts that share a column; '' if there are none."""
     starts: list[_Place] = []
-    goals: list[_Place] = []
     for index, entry in enumerate(scenario.robots):
-        model = model_of(scenario, entry.vehicle)
         if entry.position_m is not None:
-            starts.append((f"robots[{index}].position_m", entry.position_m, model))
-        for name in names_of(entry) if scenario.mission.goals_m else ():
+            starts.append((f"robots[{index}].position_m", entry.position_m, model_of(scenario, entry.vehicle)))
+    return _first_stack(starts)
+
+
+def stacked_goals(scenario: Scenario) -> str:
+    """Return a text on the first two goals or ends of routes that share a column; '' if there are none."""
+    goals: list[_Place] = []
+    for entry in scenario.robots:
+        model = model_of(scenario, entry.vehicle)
+        for name in names_of(entry):
             goal = goal_named(scenario.mission, name)
             if goal is not None and goal is not scenario.mission.goal_m:  # robots gather round a common goal
                 goals.append((f"the goal of {name}", [*goal, *(entry.position_m or [])[len(goal) :]], model))
-    return _first_stack(starts) or _first_stack(goals)
+    return _first_stack(goals)
 
 
 def _first_stack(places: Sequence[_Place]) -> str:
+    if not any(lands(model) for _, _, model in places):
+        return ""
     points = np.array([[*point, 0.0][:3] for _, point, _ in places]).reshape(-1, 3)
     offsets = points[:, None] - points[None]
     across, models = np.hypot(offsets[..., 0], offsets[..., 1]), {model for _, _, model in places}
     widest = max([separation(*pair) for pair in product(models, models)], default=0.0)
     for upper, lower in np.argwhere((across < widest) & (offsets[..., 2] > _LEVEL)).tolist():
         (above, _, first), (below, _, second) = places[upper], places[lower]
-        if (_lands(first) or _lands(second)) and across[upper, lower] < (least := separation(first, second)):
+        if (lands(first) or lands(second)) and across[upper, lower] < (least := separation(first, second)):
             return f"{above} is above {below}, {across[upper, lower]:.2f} m to its side instead of {least:.2f} m"
     return ""

@@ -45,7 +45,7 @@ def _is_given(scenario: Any, path: str) -> bool:
             scenario, usual = getattr(scenario, step), getattr(usual, step)
     except Unread:
         return True
-    return bool(scenario == value if value else scenario != usual)
+    return bool(str(scenario) == value if value else scenario != usual)
 
 
 # a scenario with all defaults

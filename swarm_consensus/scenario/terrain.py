@@ -11,7 +11,8 @@ from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.safety.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.world import Obstacle, top_of
+from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.world import USUAL_HEIGHT, Obstacle, top_of
 from swarm_consensus.utilities.arrays import Array
 
 _ROUNDING = 1e-9  # m, so that a body that rests on the ground is not above its resting height
@@ -33,6 +34,12 @@ def band_of(scenario: Scenario) -> tuple[float, float]:
     if terrain is None:
         return low, high
     return min(map(min, terrain.rows)) + low, max(map(max, terrain.rows)) + terrain.error + high
+
+
+def wall_height(scenario: Scenario) -> float:
+    """Return the height, m, that rigid bodies and drawings give an obstacle without one. No robot gets above it."""
+    drones = [model for model in models_of(scenario) if model.dims == 3]
+    return max([USUAL_HEIGHT, *(band_of(scenario)[1] + model.radius for model in drones)])
 
 
 def is_overflown(obstacle: Obstacle) -> bool:

@@ -24,6 +24,7 @@ from swarm_consensus.scenario.registry import owner_of
 from swarm_consensus.scenario.vehicles import FASTEST, ErrorBound, Origin, Vehicle
 
 _ROUNDED = 1e-9  # s
+USUAL_HEIGHT = 3.0  # m, of a wall; fingerprints and packed sites omit it, as the default of releases up to 0.6.0
 FaultKind = Literal[
     "low_battery", "gnss_glitch", "gnss_loss", "pilot_takeover", "driver_restart", "autopilot_restart", "camera"
 ]
@@ -36,8 +37,8 @@ class Obstacle(Strict, frozen=True):
     """A vertical prism on the ground, or a keep-out zone."""
 
     polygon_m: list[Point]  # corners [x, y] in either direction; may be concave or extend beyond the geofence
-    height_m: Positive = 3.0  # height; multirotors fly over it if the altitude band allows
-    fly_over: bool = True  # false: robots never fly over it, as for a building of unknown height
+    height_m: Positive | None = None  # multirotors may fly over this height; default: it reaches above every flight
+    fly_over: bool = True  # false: robots never fly over it, although its height is given
     keep_out: bool = False  # true: a no-fly zone, closed to all robots at every altitude; it blocks no radio
     known: bool = True  # false: it is simulated but not on the robots' map, so only a scanner detects it
     from_s: NotNegative = 0.0  # when an unknown obstacle is put down, even if a robot is in the way
@@ -81,6 +82,9 @@ class TerrainGrid(Strict, frozen=True):
     cell_m: Annotated[float, Meta(ge=0.1, le=LARGEST)]  # distance between neighbouring points
     heights_m: list[list[Number]]  # above `origin.altitude_m`: 2 to 128 rows from the south, each from the west
     error_m: NotNegative = 0.0  # by how much the true ground may be higher
+    guessed: bool = False  # true: an import has estimated the heights, so no fleet is made of this world
+
+    uncompared = "guessed"
 
 
 class ReferencePoints(Strict, frozen=True):
@@ -133,13 +137,14 @@ def is_present(obstacle: Obstacle, time: float) -> bool:
 
 
 def roof_of(obstacle: Obstacle) -> float:
-    """Return the altitude at which an obstacle physically ends, m."""
-    return (obstacle.base_m or 0.0) + obstacle.height_m
+    """Return the altitude at which an obstacle physically ends, m; without a height, the largest possible."""
+    return LARGEST if obstacle.height_m is None else (obstacle.base_m or 0.0) + obstacle.height_m
 
 
 def top_of(obstacle: Obstacle) -> float:
     """Return the altitude up to which robots must stay out of an obstacle, m; infinite if none may fly over it."""
-    return roof_of(obstacle) if obstacle.fly_over and not obstacle.keep_out else math.inf
+    is_open = obstacle.height_m is not None and obstacle.fly_over and not obstacle.keep_out
+    return roof_of(obstacle) if is_open else math.inf
 
 
 class Pedestrian(Strict, frozen=True):
@@ -324,7 +329,8 @@ class Control(Strict, frozen=True):
     land_after_s: Positive = 60.0
     drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind
     apart_s: NotNegative = 0.0  # robots may work out of radio range for this long; 0: only on their way home
-    stacked_flight: bool | None = None  # drones with autopilots may be above robots; default: if the file needs it
+    # true: drones with autopilots may be above robots; default: false. The program writes `implied` into stored worlds
+    stacked_flight: bool | Literal["implied"] | None = None
     separation: Literal["radio", "scanner"] = "radio"  # scanner: rovers keep apart without a radio, and keep no links
     unheard_s: Annotated[float, Meta(ge=10, le=3600)] = 450.0  # with scanner: longest time of motion out of contact
 
@@ -455,15 +461,16 @@ class Sortie(Strict, frozen=True):
 
 
 class Expect(Strict, frozen=True):
-    """What must hold for a run to pass. An omitted key is not evaluated."""
+    """What must hold for a run to pass. An omitted key is not evaluated, unless it names a default."""
 
     connected: bool | None = None  # true: running robots form one radio network at every physics step
     links_kept: bool | None = None  # true: no link that both ends maintain exceeds radio range or is cut by a wall
     one_side_moves: bool | None = None  # true: robots move on at most one side of a partition
-    contacts: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # maximum number of contacts
+    contacts: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # maximum number of contacts; default: 0
     pedestrian_contacts: Commits | None = None  # maximum contacts with people for which a robot is at fault; default: 0
     arrived_within_m: Positive | None = None  # maximum horizontal distance of each robot from its goal, or the centroid
     formation_error_m: Positive | None = None  # maximum distance of each robot from a slot of its own
+    any_slots: bool | None = None  # true: your own law assigns the slots; default: its i-th robot must be at slot i
     by_s: Positive | None = None  # time from which arrival, formation and agreement must hold; default: the end
     covered_within_m: Positive | None = None  # at the end, maximum distance from any free point to the nearest robot
     coverage_rms_m: Positive | None = None  # maximum density-weighted RMS of those distances, capped at sight_m
@@ -495,7 +502,7 @@ class Expect(Strict, frozen=True):
     decided_alike: bool | None = None  # true: honest robots never disagree, and know each decision from by_s on
     met_within_m: Positive | None = None  # maximum distance from the decided meeting point from by_s on
     active_by_s: Positive | None = None  # time by which all robots have verified and activated the bundle
-    inside_fence: bool | None = None  # true: no robot leaves the geofence or altitude band, or enters a no-fly zone
+    inside_fence: bool | None = None  # false: robots may leave the geofence, or enter no-fly zones; default: true
     run_dry: Commits | None = None  # maximum number of empty batteries
     over_places: Commits | None = None  # maximum number of robots on a dock beyond its capacity
     stale_charges: Commits | None = None  # maximum ticks in which a dock charges on an outdated fencing token

@@ -63,15 +63,39 @@ def world(upper, vehicle="crazyflie", **keys):
             world([3, 0, 4], mission={"behaviour": "go_to", "goals_m": {"low": [5, 5], "high": [5, 5]}}),
             "the goal of high is above the goal of low",
         ),
+        (
+            world([3, 0, 4], mission={"behaviour": "go_to", "routes_m": {"low": [[5, 5]], "high": [[5, 5]]}}),
+            "the goal of high is above the goal of low",
+        ),
+        (
+            world([3, 0, 2], mission={"behaviour": "formation", "slots_m": [[0, 0, 0], [0.2, 0, 2]]}),
+            "mission.slots_m[0] and [1] are 0.20 m apart in the plane",
+        ),
+        (
+            world([3, 0, 4], mission={"behaviour": "formation", "slots_m": [[0, 0, 2]], "leader": "low"}),
+            "mission.slots_m[0] and the leader are 0.00 m apart in the plane",
+        ),
+        (
+            world(
+                [3, 0, 2],
+                mission={
+                    "behaviour": "formation",
+                    "slots_m": [[-2, 0], [2, 0]],
+                    "shapes": [{"at_s": 0.1, "slots_m": [[0, 0], [0.2, 0, 2]]}],
+                },
+            ),
+            "mission.shapes[0].slots_m[0] and [1] are 0.20 m apart in the plane",
+        ),
     ],
-    ids=["starts", "goals"],
+    ids=["starts", "goals", "routes", "slots", "leader", "shapes"],
 )
-def test_world_that_needs_stacked_flight_gets_it_with_a_warning_unless_it_is_forbidden(described, cause):
-    scenario = parse_values(described)
+def test_world_that_needs_stacked_flight_is_refused_until_it_has_the_key(described, cause):
+    with pytest.raises(InputError, match=r"control.stacked_flight is not true.* move them apart, or set it") as error:
+        parse_values(described)
+    assert cause in str(error.value)
+    scenario = parse_values(described | {"control": {"stacked_flight": True}})
     assert is_stacked(scenario)
-    assert any(cause in note and "may land on a robot" in note for note in weaker(scenario))
-    with pytest.raises(InputError, match=r"control.stacked_flight is false, but .* move them apart, or set it to true"):
-        parse_values(described | {"control": {"stacked_flight": False}})
+    assert any("may land on a robot" in note for note in weaker(scenario))
 
 
 @pytest.mark.parametrize("described", [world([3, 0, 4]), world([0, 0, 4], "multirotor")], ids=["apart", "no autopilot"])
@@ -98,7 +122,7 @@ def test_rover_leaves_the_space_below_a_lost_drone_only_before_that_may_have_lan
     [("crazyflie", True, True), ("crazyflie", False, False), ("multirotor", True, False)],
 )
 def test_check_warns_of_obstacles_on_which_a_drone_could_land(vehicle, fly_over, warns):
-    shed = {"polygon_m": [[-6, -6], [-4, -6], [-4, -4], [-6, -4]], "fly_over": fly_over}
+    shed = {"polygon_m": [[-6, -6], [-4, -6], [-4, -4], [-6, -4]], "height_m": 3, "fly_over": fly_over}
     notes = weaker(parse_values(world([3, 0, 4], vehicle, obstacles=[shed])))
     assert any(note.startswith("drones may fly over obstacles[0], and land there") for note in notes) == warns
 
@@ -116,7 +140,7 @@ def test_rover_never_moves_without_its_lease():
 def test_lower_of_two_stacked_drones_is_down_before_the_upper_descends_to_it():
     radio = {"range_m": 60, "partitions": [{"from_s": 28, "until_s": 999, "groups": [["low"], ["high"]]}]}
     mission = {"behaviour": "go_to", "goals_m": {"low": [0, 0, 6], "high": [0, 0, 11], "rover": [-6, 0]}}
-    keys = {"sortie": {"boot_s": 1}, "control": {"land_after_s": 6}, "duration_s": 90}
+    keys = {"sortie": {"boot_s": 1}, "control": {"land_after_s": 6, "stacked_flight": True}, "duration_s": 90}
     described = world([4, 0, 11], "copter_450", radio=radio, mission=mission, **keys)
     described["robots"].append({"name": "rover", "vehicle": "rover", "position_m": [-6, 0]})
     run = sc.Simulation(described)

@@ -61,7 +61,7 @@ WORLD: dict[str, Any] = {
         {"name": "rover_2", "vehicle": "cart", "position_m": [0, -2]},
         {"name": "drone", "vehicle": "multirotor", "position_m": [-2, 0, 1]},
     ],
-    "obstacles": [{"polygon_m": WALL}, {"polygon_m": PILLAR}],
+    "obstacles": [{"polygon_m": WALL, "height_m": 3}, {"polygon_m": PILLAR, "height_m": 3}],
     "duration_s": 10,
 }
 ANYWHERE = {"control.starts": "anywhere"}
@@ -107,7 +107,7 @@ def test_fingerprint_is_that_of_earlier_versions_also_with_the_defaults_written_
     control = {"starts": "file", "rate_hz": 20, "max_age_s": 1, "lost_after_s": 5, "absent_after_s": 10}
     control |= {"margin_m": 0.1, "redundancy": 1, "gain_1_s": 3, "battery_reserve": 0.2, "land_after_s": 60}
     written = {"control": control | {"drift_m_s": 5}, "altitude_m": [0.3, 3], "radio.walls": "pass", "armed": True}
-    written |= {"obstacles.0.height_m": 3, "vehicles.cart.scanner": [{"range_m": 12, "timeout_s": 0.5}], "docks": []}
+    written |= {"vehicles.cart.scanner": [{"range_m": 12, "timeout_s": 0.5}], "docks": []}
     written |= {"robots.0.speed_m_s": 0.6, "robots.0.heading_rad": -0.0, "vehicles.cart.tracking_m": 0.08}
     assert printed({}).digest.hex() == printed(written).digest.hex() == "deec82a8a7e373f3"
 
@@ -120,7 +120,7 @@ def test_fingerprint_is_that_of_earlier_versions_also_with_the_defaults_written_
         {"faults": [{"robot": "drone", "crash_s": 3}], "obstacles.2": {"polygon_m": PILLAR, "known": False}},
         {"mission": {"behaviour": "go_to", "goal_m": [1, 1]}},
         {"vehicles.cart.scanner": {"noise_std_m": 0.02, "no_return": "zero"}, "vehicles.unused": {"kind": "rover"}},
-        {"obstacles": [{"polygon_m": PILLAR[::-1]}, {"polygon_m": WALL[1:] + WALL[:1]}]},
+        {"obstacles": [{"polygon_m": PILLAR[::-1], "height_m": 3}, {"polygon_m": WALL[1:] + WALL[:1], "height_m": 3}]},
         {"bounds_m": [[9, 9], [9, -9], [-9, -9], [-9, 9]]},
         {"vehicles.renamed": WORLD["vehicles"]["cart"], "robots.1.vehicle": "renamed"},
     ],

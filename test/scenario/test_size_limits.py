@@ -88,7 +88,7 @@ def test_aliases_count_as_what_they_repeat(more: str) -> None:
 
 def test_ordinary_aliases_are_read() -> None:
     more = "obstacles:\n- &box {polygon_m: [[2, 2], [3, 2], [3, 3]]}\n- {<<: *box, height_m: 1}\n"
-    assert [obstacle.height_m for obstacle in parse(WORLD + more, "x.yaml").obstacles] == [3.0, 1.0]
+    assert [obstacle.height_m for obstacle in parse(WORLD + more, "x.yaml").obstacles] == [None, 1.0]
 
 
 def test_alias_inside_its_own_anchor_is_refused() -> None:

@@ -15,6 +15,7 @@ from swarm_consensus import Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.run.experiment import parse_values
+from swarm_consensus.scenario.checks.terrain import guess_problems
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading import terrain_file
@@ -77,7 +78,10 @@ def test_one_other_height_changes_the_fingerprint():
         ({"terrain": "absent.tif"}, "terrain is 'absent.tif', but there is no file"),
         ({"robots": [{"name": "cart", "vehicle": "rover", "position_m": [0, 0]}]}, "a rover, which needs level ground"),
         ({"obstacles": [HEDGE | {"height_m": 36}]}, "obstacles[0] ends at z = 48.5 m, must end"),
-        ({"obstacles": [HEDGE | {"base_m": 0}]}, "obstacles[0].base_m is 0, but the ground rises to 12.4 m"),
+        (
+            {"obstacles": [HEDGE | {"base_m": 0, "height_m": 3}]},
+            "obstacles[0].base_m is 0, but the ground rises to 12.4 m",
+        ),
         ({"obstacles": [HEDGE | {"base_m": 0}], "terrain": None}, "base_m is given, but terrain is not"),
         ({"mission": {"behaviour": "go_to", "goal_m": [0, 0, 45]}}, "which is above the ceiling; z must be at most"),
         (
@@ -276,3 +280,10 @@ def test_damaged_and_oversized_files_and_a_missing_library_are_named(tmp_path, m
     monkeypatch.setattr(terrain_file, "TERRAIN_BYTES", 10)
     with pytest.raises(InputError, match="cut out the site"):
         load(path)
+
+
+def test_guessed_ground_may_be_simulated_but_not_deployed():
+    measured = grid(slope, BOUNDS)
+    assert list(guess_problems(parse_values(world(terrain=measured)))) == []
+    guessed = parse_values(world(terrain=measured | {"guessed": True}))
+    assert "replace terrain by a GeoTIFF" in next(guess_problems(guessed))

@@ -38,7 +38,8 @@ def one(kind: Kind, goal: Sequence[float], altitude: float = 5) -> dict[str, Any
 def stacked(kind: Kind) -> dict[str, Any]:
     """Return a site on which two drones with RTK hover one above the other, 3 m apart plus their wander."""
     top = 9 + 4 * kind.wander
-    return world(kind, [(-14, 0, 6), (14, 0, top)], [(0, 0, 6), (0, 0, top)], **RTK) | {"altitude_m": [4.5, 15]}
+    described = world(kind, [(-14, 0, 6), (14, 0, top)], [(0, 0, 6), (0, 0, top)], **RTK)
+    return described | {"altitude_m": [4.5, 15], "control": described.get("control", {}) | {"stacked_flight": True}}
 
 
 def state(field: Field, drone: int = 0) -> LifeState | None:

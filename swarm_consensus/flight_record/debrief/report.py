@@ -40,7 +40,7 @@ from swarm_consensus.run.run_record import CHECKPOINT_TICKS, Run, load_run
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.reading.loading import dump_for_run
 from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.simulation.record import TickRecord
@@ -257,7 +257,7 @@ def write_debrief(
     scenario = as_placed(scenario, robots)
     folder = create_folder(out or _unused(scenario.name, sortie.start), scenario.name, 0)
     with reporting_full_disk(folder), logging_to(folder / "log.txt"):
-        (folder / "world.yaml").write_text(dump(scenario), encoding="utf-8")
+        (folder / "world.yaml").write_text(dump_for_run(scenario), encoding="utf-8")
         _Debrief(sortie, scenario, robots, [*remarks, *notes]).write(folder)
         write_report(folder)
     return load_run(folder)
@@ -296,7 +296,7 @@ class _Debrief:
     ) -> None:
         self._sortie, self._robots, self._notes, self._expect = sortie, robots, notes, scenario.expect
         # `by_s` and changing shapes count from the start of a simulation, which a real sortie does not have
-        keys = {*_THROUGHOUT, *_AT_THE_END, *_OF_FLIGHTS} - (
+        keys = {"any_slots", *_THROUGHOUT, *_AT_THE_END, *_OF_FLIGHTS} - (
             {"formation_error_m"} if scenario.mission.shapes else set()
         )
         expect = Expect(**{key: getattr(scenario.expect, key) for key in keys})
@@ -319,7 +319,7 @@ class _Debrief:
             return
         if site_of(world) != site_of(self._scenario) or (folder / LAST_SITE).exists():
             self._monitor.follow_site(world, taken.version, world.obstacles)
-            (folder / LAST_SITE).write_text(dump(world), encoding="utf-8")
+            (folder / LAST_SITE).write_text(dump_for_run(world), encoding="utf-8")
 
     def write(self, folder: Path) -> None:
         monitor, rate = self._monitor, self._sortie.rate
@@ -381,7 +381,12 @@ class _Debrief:
             limits = [f"without {', '.join(omitted)}"] * bool(omitted)
             limits += [f"at times without {', '.join(partly)}"] * bool(partly and each.name in _THROUGHOUT)
             yield structs.replace(each, detail="; ".join(filter(None, (each.detail, *limits))))
-        covered = {"by_s", "chosen_after_s", *(each.name for each in found)}  # the first two only qualify others
+        covered = {
+            "any_slots",
+            "by_s",
+            "chosen_after_s",
+            *(each.name for each in found),
+        }  # the first three only qualify others
         for key, bound in structs.asdict(self._expect).items():
             if bound not in (None, {}, []) and key not in covered:
                 why = "a drone has no record" if key in _OF_FLIGHTS else "evaluated only in simulation"

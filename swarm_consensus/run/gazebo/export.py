@@ -12,7 +12,7 @@ from swarm_consensus.run.gazebo.messages import CLOCK, ODOMETRY, SCAN, TWIST
 from swarm_consensus.run.gazebo.sdf import scan_topics, world_sdf
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, require_starts
-from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.reading.loading import dump_for_run
 
 
 def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, seed: int) -> Path:
@@ -29,7 +29,7 @@ def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, s
     keys = ("topic_name", "ros_type_name", "gz_type_name", "direction")
     files = {
         "world.sdf": world_sdf(scenario, robots),
-        "world.yaml": dump(as_placed(scenario, robots)),
+        "world.yaml": dump_for_run(as_placed(scenario, robots)),
         "bridge.yaml": yaml.safe_dump([dict(zip(keys, topic, strict=True)) for topic in topics], sort_keys=False),
     }
     folder = create_folder(out, f"{scenario.name}-gazebo", seed)

@@ -25,6 +25,7 @@ from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Pedestrian, Scenario
 from swarm_consensus.scenario.models import scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.scenario.world import is_temporary
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.vehicles.scanners import scan_topic
@@ -104,13 +105,14 @@ def world_sdf(
     ground = Element("plane")
     _fill(ground, normal=(0, 0, 1), size=(2.0 * max(abs(x) for corner in scenario.bounds_m for x in corner),) * 2)
     _fixture(world, "site-ground", ground, (0.8, 0.8, 0.8))  # robot names cannot contain a hyphen
+    highest = wall_height(scenario)
     for number, obstacle in enumerate(scenario.obstacles):
         if obstacle.keep_out:
             continue
         prism = Element("polyline")
         for corner in obstacle.polygon_m:
             _fill(prism, point=tuple(corner))
-        _fill(prism, height=obstacle.height_m)
+        _fill(prism, height=obstacle.height_m or highest)
         _fixture(world, f"obstacle-{number}", prism, (0.4, 0.4, 0.45))
     for number, pedestrian in enumerate(scenario.pedestrians):
         _actor(world, f"pedestrian-{number}", pedestrian)

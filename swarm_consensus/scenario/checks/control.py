@@ -136,6 +136,8 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
             "expect.by_s is given, but no expectation uses this deadline; add one, such as "
             "expect.arrived_within_m, or remove it"
         )
+    if expect.any_slots is not None and expect.formation_error_m is None:
+        yield "expect.any_slots is given, but expect.formation_error_m is missing: add it, or remove any_slots"
     if expect.formation_error_m is not None and not scenario.mission.slots_m:
         yield "expect.formation_error_m is given, but mission.slots_m is missing: there is no formation to evaluate"
 

@@ -26,6 +26,7 @@ from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import cruise_altitude, link_length, separation, start_gap
 from swarm_consensus.scenario.roster import is_worker, led_by, members, names_of, robot_names, route_named, shapes_of
+from swarm_consensus.scenario.stacking import REPAIR, is_stacked, lands
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.utilities.plugins import PluginError
@@ -396,11 +397,15 @@ def _slot_problems(
     for (i, one), (j, other) in itertools.combinations(enumerate(slots), 2):
         if math.dist(one[:2], other[:2]) < widest:
             stacked = True
-            yield from _pair_problems(f"{path}[{i}] and [{j}] are", one, other, pairs, levels)
+            subject = f"{path}[{i}] and [{j}] are"
+            too_close = [*_pair_problems(subject, one, other, pairs, levels)]
+            yield from too_close or _column_problems(scenario, subject, math.dist(one[:2], other[:2]), pairs)
     if leader is not None:
         for index, slot in enumerate(slots):
             led = [(kind, leader) for kind in kinds]
-            yield from _pair_problems(f"{path}[{index}] and the leader are", slot, _CENTRE, led, levels)
+            subject = f"{path}[{index}] and the leader are"
+            too_close = [*_pair_problems(subject, slot, _CENTRE, led, levels)]
+            yield from too_close or _column_problems(scenario, subject, math.hypot(*slot[:2]), led)
     if stacked or leader is not None or scenario.mission.shapes:
         for kind in kinds:
             if kind.model.dims == 3:
@@ -426,6 +431,19 @@ def _pair_problems(
     if not levels.common and one[2:] != other[2:]:
         why += "; slot altitudes are relative to each robot's start, so start all robots at the same altitude"
     yield f"{subject} {apart:.2f} m apart {where}, must be at least {least:.2f} m{why}"
+
+
+def _column_problems(
+    scenario: Scenario, subject: str, across: float, pairs: Iterable[tuple[_Kind, _Kind]]
+) -> Iterator[str]:
+    """Report two slots, `across` m apart in the plane, that some pair of robots can take only in stacked flight."""
+    landing = [(one.model, other.model) for one, other in pairs if lands(one.model) or lands(other.model)]
+    least = max((separation(*pair) for pair in landing), default=0.0)
+    if across < least - _TOLERANCE and not is_stacked(scenario):
+        yield (
+            f"{subject} {across:.2f} m apart in the plane, must be at least {least:.2f} m while "
+            f"control.stacked_flight is not true; {REPAIR}"
+        )
 
 
 def _altitude_problems(

@@ -185,7 +185,7 @@ def hidden_obstacles(scenario: Scenario, vehicle: VehicleModel) -> Iterator[tupl
     for index, obstacle in enumerate(scenario.obstacles):
         if obstacle.known or not vehicle.scanners:
             continue
-        if vehicle.dims == 2 and obstacle.height_m < vehicle.height:
+        if vehicle.dims == 2 and obstacle.height_m is not None and obstacle.height_m < vehicle.height:
             yield index, "height", obstacle.height_m, vehicle.height
         if (polygon := shapely.Polygon(obstacle.polygon_m)).buffer(-0.49 * thinnest).is_empty:
             yield index, "width", shapely.minimum_clearance(polygon).item(), thinnest

@@ -32,6 +32,15 @@ def grid_problems(scenario: Scenario) -> Iterator[str]:
         yield f"terrain.heights_m[{odd[0]}] has {len(rows[odd[0]])} values, must have {len(rows[0])} like the first row"
 
 
+def guess_problems(scenario: Scenario) -> Iterator[str]:
+    """Report ground over which only simulated drones may fly."""
+    if isinstance(scenario.terrain, TerrainGrid) and scenario.terrain.guessed:
+        yield (
+            "terrain.guessed is true: away from the plan's lanes the heights are a guess, and a drone could hit a "
+            "hill; replace terrain by a GeoTIFF of the site, or correct the heights yourself and delete guessed"
+        )
+
+
 def site_problems(scenario: Scenario) -> Iterator[str]:
     if (terrain := terrain_of(scenario)) is not None:
         checks = _extent_problems, _vehicle_problems, _level_ground_problems, _obstacle_problems

@@ -20,7 +20,7 @@ from swarm_consensus.utilities.arrays import Array
 
 NOTE = (
     "terrain is estimated from the plan's waypoints and home position, so it is a guess away from the lanes, also on "
-    "the way to them; before flying, replace it by a GeoTIFF of the site"
+    "the way to them; 'swarm fleet make' needs a GeoTIFF of the site in its place"
 )
 _SIDE = 128  # most points along a side of the grid
 _FINEST = 5.0  # m, of a cell; the elevation data of plans is coarser
@@ -39,7 +39,12 @@ class EstimatedGround:
     @property
     def section(self) -> dict[str, Any]:
         """The world's ``terrain``."""
-        return {"south_west_m": list(self.south_west), "cell_m": self.cell, "heights_m": self.heights.tolist()}
+        return {
+            "south_west_m": list(self.south_west),
+            "cell_m": self.cell,
+            "guessed": True,
+            "heights_m": self.heights.tolist(),
+        }
 
     def highest(self, area: shapely.Polygon) -> float:
         """Return the greatest height of the cells that touch an area's bounding box, m."""

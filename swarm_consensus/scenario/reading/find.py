@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
-import json
 import os
 import sys
-from contextlib import suppress
 from pathlib import Path
+from typing import Annotated
 
+import msgspec
 from msgspec import structs
 
-from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.errors import UNREADABLE, InputError, nearest
+from swarm_consensus.network.key_files import PUBLIC
+from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.stored import purpose_of
+from swarm_consensus.scenario.reading.migration import SAFE_DEFAULTS_SINCE
+from swarm_consensus.scenario.reading.stored import STAMP, is_stored, purpose_of
+
+
+class _Version(msgspec.Struct):
+    version: Annotated[int, msgspec.Meta(ge=2)]
 
 
 def folders() -> list[Path]:
@@ -66,7 +73,9 @@ def load(path: str | Path, judged: bool = True, moves: bool | None = None) -> Sc
         raise InputError([_unreadable(path)])
     folder = folder_of(path)
     purpose = purpose_of(path, not judged if moves is None else moves)
-    scenario = parse(read_text(path), str(path), judged, folder, folder_version(path), purpose)
+    scenario = parse(read_text(path), str(path), judged, folder, version_of_world(path), purpose)
+    if _is_earlier_run(path) and scenario.armed:  # it started by itself as a simulation, which arms no real robot
+        scenario = structs.replace(scenario, armed=None)
     if not scenario.floor_plan:
         return scenario
     return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))
@@ -78,12 +87,33 @@ def folder_of(path: Path) -> Path:
 
 
 def folder_version(path: Path) -> int | None:
-    """Return the format version of the fleet folder that holds a world file; None if it is in no fleet folder."""
-    if path.name != "world.yaml" or not path.with_name("keys").is_dir():
+    """Return the format version of the fleet folder that holds a world file; None if it is in no fleet folder.
+
+    An older version permits more, so none is guessed: a damaged ``fleet.json`` raises `InputError`, and a folder that
+    has lost the file counts as no fleet folder.
+    """
+    keys, record = path.parent / "keys", path.parent / "fleet.json"
+    if path.name != "world.yaml" or not keys.is_dir():
         return None
-    with suppress(OSError, ValueError, LookupError, TypeError, OverflowError):  # the first format has no such file
-        return int(json.loads(path.with_name("fleet.json").read_bytes())["version"])
-    return 1
+    if not record.exists():  # the first format has neither this file nor a fleet key
+        return 1 if is_stored(path.parent) and not (keys / (FLEET + PUBLIC)).exists() else None
+    try:
+        return msgspec.json.decode(record.read_bytes(), type=_Version).version
+    except UNREADABLE as error:
+        repair = f"restore it, or delete it and run 'swarm fleet make' on the {path.name} next to it"
+        raise InputError([f"{record}: is damaged ({error}); {repair}"]) from None
+
+
+def version_of_world(path: Path) -> int | None:
+    """Return the `version` with which to parse a world file, in a fleet folder, a run folder or elsewhere."""
+    return SAFE_DEFAULTS_SINCE - 1 if _is_earlier_run(path) else folder_version(path)
+
+
+def _is_earlier_run(path: Path) -> bool:
+    """Return whether a world file is in a run folder of a release up to 0.6.0."""
+    if path.name not in ("world.yaml", "site.yaml") or not path.is_file() or not is_stored(path.parent):
+        return False
+    return not path.with_name("keys").is_dir() and not read_text(path).startswith(STAMP)
 
 
 def _is_file(path: Path) -> bool:

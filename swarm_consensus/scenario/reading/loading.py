@@ -10,6 +10,7 @@ import msgspec
 import yaml
 from msgspec import inspect
 
+from swarm_consensus import __version__
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
@@ -20,8 +21,8 @@ from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.footprints import convert_footprints
 from swarm_consensus.scenario.reading.inclusion import with_map
-from swarm_consensus.scenario.reading.migration import migrated, with_cautious_presets
-from swarm_consensus.scenario.reading.stored import Purpose, review, warn
+from swarm_consensus.scenario.reading.migration import migrated, safer_if_new, with_cautious_presets
+from swarm_consensus.scenario.reading.stored import STAMP, Purpose, advise, review, warn
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
@@ -139,9 +140,7 @@ def examine(
     if len(draft.problems) > PROBLEMS:
         raise InputError(_located(draft.problems, source, node))
     metres = draft.metres
-    scenario = (
-        valid_part(metres.content) if draft.problems else migrated(msgspec.convert(metres.content, Scenario), version)
-    )
+    scenario = valid_part(metres.content) if draft.problems else migrated(metres.content, version)
 
     if draft.is_well_formed and not any(grid_problems(scenario)) and (terrain := terrain_of(scenario)) is not None:
         scenario = with_bases(scenario, terrain)
@@ -160,6 +159,8 @@ def examine(
             found, warnings = review(scenario, purpose, found)
             warn(_located(warnings, source, node))
             formed = formed if found else scenario
+    if purpose is Purpose.MOVE and draft.is_well_formed and not found:
+        advise([f"{source}: {each}" for each in safer_if_new(scenario, version)])
     return formed, _located(draft.all_problems(found), source, node)
 
 
@@ -223,7 +224,14 @@ def _located(problems: list[str], source: str, node: yaml.Node | None) -> list[s
 def dump(scenario: Scenario) -> str:
     """Return a scenario as YAML, which `parse` reads back exactly."""
     unlocate(content := msgspec.to_builtins(scenario))
+    for obstacle in content.get("obstacles", ()):  # in a folder of an earlier version, an omitted height is 3 m
+        obstacle.setdefault("height_m", None)
     return write(with_built_in_keys(content))
+
+
+def dump_for_run(scenario: Scenario) -> str:
+    """Return the world file of a run folder. Its first line tells it from those of releases with other defaults."""
+    return f"{STAMP}{__version__}\n{dump(scenario)}"
 
 
 def _other_version(content: Any) -> bool:

@@ -5,10 +5,19 @@ A release is identified by the format version of its fleet folders.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+
+from msgspec import convert
 from msgspec.structs import replace
 
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.stacking import stacked_goals, stacked_starts
+from swarm_consensus.scenario.terrain import band_of
+from swarm_consensus.scenario.world import USUAL_HEIGHT, top_of
 
 DERIVED_SINCE = 3  # version from which a vehicle's omitted values follow from its size and speed
 SAFE_DEFAULTS_SINCE = 4  # version from which an omitted key permits nothing, such as a start without an order
@@ -25,13 +34,56 @@ def is_migrated(version: int | None) -> bool:
     return version is not None and version < SAFE_DEFAULTS_SINCE
 
 
-def migrated(scenario: Scenario, version: int | None) -> Scenario:
-    """Return a well-formed world with the keys that its version implied. None stands for new input."""
+def migrated(content: dict[str, Any], version: int | None) -> Scenario:
+    """Return a well-formed file as a world, with the keys that its version implied. None stands for new input."""
+    scenario = convert(content, Scenario)
     if version is None or not is_migrated(version):
         return scenario
     if version < DERIVED_SINCE:
         scenario = with_cautious_presets(scenario)
-    return replace(scenario, armed=scenario.armed is not False)
+    if (agreement := scenario.agreement) is not None:
+        jobs = [replace(job, missed=job.missed or "each") for job in agreement.jobs]
+        scenario = replace(scenario, agreement=replace(agreement, jobs=jobs))
+    given = zip(scenario.obstacles, content.get("obstacles", ()), strict=True)
+    obstacles = [each if "height_m" in keys else replace(each, height_m=USUAL_HEIGHT) for each, keys in given]
+    return replace(_with_implied_stacking(scenario), armed=scenario.armed is not False, obstacles=obstacles)
+
+
+def _with_implied_stacking(scenario: Scenario) -> Scenario:
+    """Switch stacked flight on if starts or goals are above each other, as releases up to 0.6.0 do."""
+    if scenario.control.stacked_flight is None:
+        with suppress(LookupError, ValueError, TypeError):  # the checks name an invalid vehicle or position
+            if stacked_starts(scenario) or (scenario.mission.goals_m and stacked_goals(scenario)):
+                return replace(scenario, control=replace(scenario.control, stacked_flight="implied"))
+    return scenario
+
+
+def safer_if_new(scenario: Scenario, version: int | None) -> Iterator[str]:
+    """Yield what the migrated world of a fleet folder permits, although its author may never have chosen it."""
+    if not is_migrated(version):
+        return
+    if scenario.control.stacked_flight == "implied":
+        yield (
+            "its starts or goals have switched stacked flight on, so a failed drone may land on another robot; "
+            "move them apart or write control.stacked_flight: true, and run 'swarm fleet make' on your world file"
+        )
+    if bursts := [job.name for job in getattr(scenario.agreement, "jobs", ()) if job.missed == "each"]:
+        yield (
+            f"after an outage, all missed occurrences of {', '.join(bursts)} run at once, which this folder assumes "
+            "where missed is not given; new folders run only the latest, so run 'swarm fleet make' on your world file"
+        )
+    models, ceiling = models_of(scenario), band_of(scenario)[1]
+    low = [
+        index
+        for index, each in enumerate(scenario.obstacles)
+        if each.height_m == USUAL_HEIGHT and top_of(each) < ceiling
+    ]
+    if low and any(model.dims == 3 for model in models):
+        yield (
+            f"drones fly over obstacles[{low[0]}]{f' and {len(low) - 1} more' * (len(low) > 1)} above "
+            f"{USUAL_HEIGHT:g} m, which this folder assumes where height_m is missing; new folders keep drones out of "
+            "such obstacles, so run 'swarm fleet make' on your world file"
+        )
 
 
 def with_cautious_presets(scenario: Scenario) -> Scenario:

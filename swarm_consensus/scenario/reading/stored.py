@@ -21,6 +21,7 @@ from swarm_consensus.scenario.placement import place
 
 logger = logging.getLogger(__name__)
 
+STAMP = "# written by swarm_consensus "  # and its version: begins the world of a run folder from release 0.7.0 on
 # No guarantee rests on these keys: they only propose motion, which passes the shield, or they concern the simulation
 # and the display. A problem of any other key, also of a future one, keeps robots from starting.
 _HARMLESS_KEYS = frozenset(
@@ -50,9 +51,14 @@ class Purpose(Enum):
 
 def purpose_of(path: Path, moves: bool) -> Purpose:
     """Return the purpose of reading a file. It is stored if it is the world of a run folder or a fleet folder."""
-    if path.name == "world.yaml" and any(all((path.parent / name).exists() for name in mark) for mark in _MARKS):
+    if path.name == "world.yaml" and is_stored(path.parent):
         return Purpose.MOVE if moves else Purpose.READ
     return Purpose.NEW
+
+
+def is_stored(folder: Path) -> bool:
+    """Return whether a release has written a folder, for a run or for a fleet."""
+    return any(all((folder / name).exists() for name in mark) for mark in _MARKS)
 
 
 def review(scenario: Scenario, purpose: Purpose, problems: list[str]) -> tuple[list[str], list[str]]:
@@ -81,9 +87,15 @@ def review(scenario: Scenario, purpose: Purpose, problems: list[str]) -> tuple[l
 def warn(problems: list[str]) -> None:
     """Log each problem once, although a command may load its world several times."""
     for problem in problems:
-        _warn_once(problem)
+        _warn_once(f"{problem}; this stored world opens, but would be refused as new input")
+
+
+def advise(notes: list[str]) -> None:
+    """Log each note once."""
+    for note in notes:
+        _warn_once(note)
 
 
 @lru_cache(maxsize=256)
-def _warn_once(problem: str) -> None:
-    logger.warning("warning: %s; this stored world opens, but would be refused as new input", problem)
+def _warn_once(text: str) -> None:
+    logger.warning("warning: %s", text)

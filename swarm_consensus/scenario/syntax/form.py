@@ -110,12 +110,13 @@ def problems(value: Any, kind: inspect.Type, path: str) -> Iterator[str]:  # noq
 
 
 def member_for(value: Any, union: inspect.UnionType) -> inspect.Type:
-    """Return the member of a union that a value is meant as: one that takes a list or a mapping, else the first."""
+    """Return the member of a union that a value is meant as: one for its list, mapping or word, else the first."""
     members = [member for member in union.types if not isinstance(member, inspect.NoneType)]
     lists = [member for member in members if isinstance(member, inspect.CollectionType) and isinstance(value, list)]
     is_nested = isinstance(value, dict | list)
     structs = [member for member in members if isinstance(member, inspect.StructType) and is_nested]
-    return (lists or structs or members)[0]
+    words = [member for member in members if isinstance(member, inspect.LiteralType) and value in member.values]
+    return (lists or structs or words or members)[0]
 
 
 def _struct_problems(value: Any, kind: inspect.StructType, path: str) -> Iterator[str]:

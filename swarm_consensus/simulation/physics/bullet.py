@@ -13,6 +13,8 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.safety.obstacles import Prism, convex_pieces, decomposed, fence_corners
 from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import wall_height
+from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
 from swarm_consensus.simulation.physics.camera import PITCH, Camera
@@ -46,7 +48,7 @@ class NearbyWalls:
     """
 
     def __init__(self, obstacles: Sequence[Obstacle], radii: Sequence[float]) -> None:
-        prisms = [Prism(np.array(obstacle.polygon_m), obstacle.height_m) for obstacle in obstacles]
+        prisms = [Prism(np.array(obstacle.polygon_m), roof_of(obstacle)) for obstacle in obstacles]
         self._map = decomposed(prisms, np.zeros((0, 2)))
         self._left = {piece for piece, source in enumerate(self._map.sources) if not obstacles[source].keep_out}
         self._is_small = len(self._left) <= FEW
@@ -121,6 +123,7 @@ class BulletEngine:
         self._number = dict.fromkeys(grounds, len(robots))
         bodies.show_fence(self.client, fence_corners(scenario.bounds_m))
         self._obstacles = list(scenario.obstacles)
+        self._wall_height = wall_height(scenario)  # m
         self._absent: set[int] = set()  # obstacles
         self._walls = NearbyWalls(scenario.obstacles, [robot.model.radius for robot in robots])
         self._add_walls(self._walls.rest() if gui else self._walls.reached([robot.rests.tolist() for robot in robots]))
@@ -188,7 +191,7 @@ class BulletEngine:
 
     def _add_walls(self, pieces: Sequence[tuple[int, Polygon]]) -> None:
         for index, piece in pieces:
-            body = bodies.add_wall(self.client, piece, self._obstacles[index].height_m)
+            body = bodies.add_wall(self.client, piece, self._obstacles[index].height_m or self._wall_height)
             self._number[body] = len(self.bodies) + 1 + index
             if index in self._absent:
                 self._set_base(body, _BURIED)

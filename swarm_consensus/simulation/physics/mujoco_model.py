@@ -16,6 +16,7 @@ from shapely import Polygon
 from swarm_consensus.safety.obstacles import convex_pieces
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.simulation.physics.airframe import GRAVITY, airframe_of, hull_of
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import build_of
@@ -48,8 +49,9 @@ def build(scenario: Scenario, robots: Sequence[PlacedRobot], step: float) -> Mod
     usual.friction, usual.gap, usual.solref = _rubs(_SKIN), _GAP, [2.0 * step, 1.0]
     world, standing = spec.worldbody, [len(robots)]
     world.add_geom(type=mujoco.mjtGeom.mjGEOM_PLANE, size=[0, 0, 1], friction=_rubs(_FLOOR))
+    highest = wall_height(scenario)
     for index, obstacle in enumerate(scenario.obstacles):
-        standing += [len(robots) + 1 + index] * _add_obstacle(spec, obstacle, index)
+        standing += [len(robots) + 1 + index] * _add_obstacle(spec, obstacle, index, obstacle.height_m or highest)
     added = []
     for robot in robots:
         body = world.add_body(pos=robot.rests.tolist(), quat=np.roll(upright(robot.heading), 1).tolist())
@@ -73,13 +75,13 @@ def _rubs(friction: float) -> list[float]:
     return [friction, 0.0, 0.0]
 
 
-def _add_obstacle(spec: mujoco.MjSpec, obstacle: Obstacle, index: int) -> int:
+def _add_obstacle(spec: mujoco.MjSpec, obstacle: Obstacle, index: int, height: float) -> int:
     """Add a prism with one shape per convex piece of its polygon, and return the number of shapes."""
     pieces = [] if obstacle.keep_out else convex_pieces(Polygon(obstacle.polygon_m))
     for number, piece in enumerate(pieces):
         corners = np.array(piece.exterior.coords)[:-1]
         name = f"obstacle_{index}_{number}"
-        prism = [(x, y, z) for z in (0.0, obstacle.height_m) for x, y in corners]
+        prism = [(x, y, z) for z in (0.0, height) for x, y in corners]
         spec.add_mesh(name=name, uservert=np.ravel(prism).tolist())
         spec.worldbody.add_geom(type=mujoco.mjtGeom.mjGEOM_MESH, meshname=name)
     return len(pieces)

@@ -20,6 +20,7 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.physics.camera import Camera
 from swarm_consensus.simulation.physics.looks import FLOOR, KERB, STONE, Rgb, parts_of, prism
@@ -109,6 +110,7 @@ class Scenery:
         self._fence = fence_corners(scenario.bounds_m)
         flies = any(robot.model.dims == 3 for robot in robots)
         self._wall_top = math.inf if flies else _CUT_AWAY  # m
+        self._wall_height = wall_height(scenario)  # m
         self._meshes: dict[tuple[VehicleModel, Rgb | None], VehicleMesh] = {}
         self._site: tuple[Camera, list[Obstacle], Image] | None = None  # the last picture, and what it shows
 
@@ -134,7 +136,7 @@ class Scenery:
             picture = Image.new("RGB", (camera.width, camera.height), _OUTSIDE)
             pen = pen_for(picture)
             _paint_floor(pen, camera, self._fence)
-            _paint_obstacles(pen, camera, present, min(self._wall_top, 0.9 * camera.eye[2]))
+            _paint_obstacles(pen, camera, present, self._wall_height, min(self._wall_top, 0.9 * camera.eye[2]))
             self._site = camera, present, picture
         return self._site[2].copy()
 
@@ -158,7 +160,7 @@ class Scenery:
     def hidden(self, camera: Camera, position: Array, time: float) -> NDArray[np.bool_]:
         """Return which positions, (n, 3) m, are behind a wall at a time, s."""
         walls: list[Wall] = [
-            (np.array(each.polygon_m)[:, :2], min(each.height_m, self._wall_top))
+            (np.array(each.polygon_m)[:, :2], min(each.height_m or self._wall_height, self._wall_top))
             for each in self.obstacles
             if is_present(each, time) and not each.keep_out
         ]
@@ -203,15 +205,20 @@ def _paint_floor(pen: ImageDraw, camera: Camera, fence: Array) -> None:
         pen.line(_on_ground(camera, np.array([(west, y), (east, y)])), fill=_GRID, width=width)
 
 
-def _paint_obstacles(pen: ImageDraw, camera: Camera, obstacles: Sequence[Obstacle], highest: float) -> None:
-    """Paint slice by slice up to `highest`, m: seen from above, nothing hides what is higher than itself."""
+def _paint_obstacles(
+    pen: ImageDraw, camera: Camera, obstacles: Sequence[Obstacle], usual: float, highest: float
+) -> None:
+    """Paint slice by slice up to `highest`, m: seen from above, nothing hides what is higher than itself.
+
+    An obstacle without a height is `usual` m high.
+    """
     solids: list[Wall] = []
     for obstacle in obstacles:
         for part in _in_view(camera, np.array(obstacle.polygon_m)[:, :2]):
             if obstacle.keep_out:
                 pen.polygon(_on_ground(camera, part), fill=_KEEP_OUT)
             else:
-                solids.append((part, min(obstacle.height_m, highest)))
+                solids.append((part, min(obstacle.height_m or usual, highest)))
     solids.sort(key=lambda solid: solid[1])
     heights = sorted({height for _, height in solids}, reverse=True)
     levels = sorted(heights[:: len(heights) // _LEVELS + 1])

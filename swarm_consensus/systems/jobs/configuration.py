@@ -18,5 +18,5 @@ def job_config_of(scenario: Scenario) -> JobConfig:
     return JobConfig(
         schedules=tuple((job.name, times_of(job)) for job in jobs if job.when is None),
         conditions=tuple((job.name, condition_of(job.when, rate)) for job in jobs if job.when is not None),
-        missed=tuple((job.name, MissedRule(job.missed == "latest", job.expires_s or 0)) for job in jobs),
+        missed=tuple((job.name, MissedRule(job.missed != "each", job.expires_s or 0)) for job in jobs),
     )

@@ -10,6 +10,7 @@ import math
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from functools import cached_property
+from itertools import combinations
 from typing import NamedTuple
 
 import numpy as np
@@ -25,6 +26,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
     Behave,
     Fence,
+    Form,
     Goto,
     OrderArgs,
     TerritoryRelease,
@@ -85,6 +87,8 @@ class Feasibility:
             yield "there is nothing to patrol: the world file needs mission.points_m"
         if isinstance(args, ZoneArgs):
             yield from self._zone(args)
+        if isinstance(args, Form) and not config.stacked:
+            yield from self._columns(args, [config.roster[robot] for robot in active if robot not in config.task.idle])
         if active and isinstance(args, Goto | Waypoints | Altitude):
             yield from self._motion(given, args, active, fence)
 
@@ -95,6 +99,17 @@ class Feasibility:
         elif args.zone and args.robots and not zones[args.zone].capacity:
             yield f"zone {args.zone!r} has no capacity, so no robot keeps a place in it"
         yield from (f"there is no robot {each!r}{nearest(each, names)}" for each in args.robots if each not in names)
+
+    def _columns(self, args: Form, movers: Sequence[Peer]) -> Iterator[str]:
+        """Describe the slots that put a drone with an autopilot above or below another robot."""
+        widths = [(peer.radius + peer.reach + peer.localisation[0], peer.lands) for peer in movers]
+        least = max((one[0] + other[0] for one, other in combinations(widths, 2) if one[1] or other[1]), default=0.0)
+        for (i, one), (j, other) in combinations(enumerate([*slot, 0.0][:3] for slot in args.slots), 2):
+            if one[2] != other[2] and math.dist(one[:2], other[:2]) < least - _ROUND_OFF:
+                yield (
+                    f"slots {i + 1} and {j + 1} are above each other: "
+                    f"move them {_up(least):g} m apart, or set control.stacked_flight"
+                )
 
     def _motion(self, given: Order, args: OrderArgs, active: Sequence[int], fence: Fence | None) -> Iterator[str]:
         """Describe why the `active` robots cannot reach a goal, a waypoint or an altitude."""

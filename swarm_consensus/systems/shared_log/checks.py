@@ -37,7 +37,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     if expect.jobs_within_s is not None and not agreement.jobs:
         yield "expect.jobs_within_s is given, but agreement.jobs is missing"
     for index, job in enumerate(agreement.jobs):
-        if expect.jobs_within_s is not None and (job.missed != "each" or job.expires_s is not None):
+        if expect.jobs_within_s is not None and (job.missed == "latest" or job.expires_s is not None):
             why = f"agreement.jobs[{index}] may skip some; use expect.job_effects"
             yield f"expect.jobs_within_s requires every occurrence, but {why}"
     if expect.resumes_within_s is not None and agreement.report_s is None:

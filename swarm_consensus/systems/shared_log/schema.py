@@ -22,7 +22,7 @@ class Job(Strict, frozen=True):
     every_s: Annotated[int, Meta(ge=1, le=1_000_000)] | None = None  # due at each multiple of this period
     schedule: str | None = None  # due by this cron expression; needs the extra `jobs`
     when: When | None = None  # due while this condition holds
-    missed: Literal["each", "latest"] = "each"  # after an outage, run all missed occurrences, or only the latest
+    missed: Literal["each", "latest"] | None = None  # which missed occurrences run after an outage; default: latest
     expires_s: Annotated[int, Meta(ge=1, le=10_000_000)] | None = None  # skip occurrences that are later than this
 
 

@@ -13,7 +13,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.manifest import BundleFault
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.basics import Point
-from swarm_consensus.scenario.world import IncludedMap, NamedPlace, Obstacle, ZoneSpec
+from swarm_consensus.scenario.world import USUAL_HEIGHT, IncludedMap, NamedPlace, Obstacle, ZoneSpec
 from swarm_consensus.systems.charging.schema import Dock
 
 LARGEST: Final = 500_000  # bytes of a packed site
@@ -24,7 +24,7 @@ _FIELDS: Final = cache(msgspec.structs.fields)
 class SiteContent(msgspec.Struct, frozen=True):
     """The keys of a world file that an update changes. A map is included in `bounds_m` and `obstacles`."""
 
-    version: Literal[1]  # of this format
+    version: Literal[1, 2]  # of this format; in 1 every obstacle has a height, which is left out if it is the usual one
     bounds_m: list[Point]
     obstacles: list[Obstacle] = []  # only the known ones
     parking_m: list[list[Point]] = []
@@ -38,7 +38,8 @@ def site_of(scenario: Scenario) -> SiteContent:
     known = [each for each in scenario.obstacles if each.known]
     digest = "" if scenario.included_map is None else scenario.included_map.digest
     parts = scenario.parking_m, scenario.places, scenario.zones, scenario.docks
-    return SiteContent(1, scenario.bounds_m, known, *parts, digest)
+    version: Literal[1, 2] = 2 if any(each.height_m is None for each in known) else 1
+    return SiteContent(version, scenario.bounds_m, known, *parts, digest)
 
 
 def with_site(scenario: Scenario, site: SiteContent) -> Scenario:
@@ -50,7 +51,14 @@ def with_site(scenario: Scenario, site: SiteContent) -> Scenario:
 
 def pack_site(site: SiteContent) -> bytes:
     """Equal sites give the same bytes, however their values were made."""
+    if site.version == 1:
+        site = _with_height(site, USUAL_HEIGHT, None)
     return zlib.compress(msgspec.json.encode(_without_defaults(site)), 9)
+
+
+def _with_height(site: SiteContent, old: float | None, new: float | None) -> SiteContent:
+    obstacles = [replace(each, height_m=new) if each.height_m == old else each for each in site.obstacles]
+    return replace(site, obstacles=obstacles)
 
 
 def _without_defaults(value: object) -> object:
@@ -65,6 +73,7 @@ def _without_defaults(value: object) -> object:
 def read_site(data: bytes) -> SiteContent:
     """Return the site in arbitrary bytes, or raise `BundleFault`."""
     try:
-        return msgspec.json.decode(zlib.decompressobj().decompress(data, _LARGEST_EXPANDED), type=SiteContent)
+        site = msgspec.json.decode(zlib.decompressobj().decompress(data, _LARGEST_EXPANDED), type=SiteContent)
     except (zlib.error, *UNREADABLE) as error:
         raise BundleFault(f"its content is no site that this release can read: {error}") from None
+    return _with_height(site, None, USUAL_HEIGHT) if site.version == 1 else site

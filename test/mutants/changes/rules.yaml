@@ -460,7 +460,7 @@ a system gets the live parts:
   guarantee: shield
 every world has stacked flight:
   file: scenario/stacking.py
-  old: return bool(_stacked_places(scenario)) if chosen is None else chosen
+  old: return bool(scenario.control.stacked_flight)
   new: return True
   origin: docs/specification/guarantees.md
   guarantee: S10

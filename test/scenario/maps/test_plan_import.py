@@ -234,6 +234,7 @@ def test_a_survey_on_a_slope_gets_the_terrain_below_its_waypoints(tmp_path: Path
     ground, task = ground_of(world), world["tasks"][0]["survey"]
     pads = np.array([each["position_m"] for each in world["robots"]])
     assert (task["above_ground_m"], "altitude_m" in task, world["origin"]["altitude_m"]) == (40, False, 250)
+    assert world["terrain"]["guessed"]
     between = np.array([(40, 20), (75, 37), (110, 40)])
     assert ground(between) == pytest.approx(hill(*between.T), abs=0.11)
     assert ground((75, 65)) >= hill(75, 50) - 0.5  # the nearest known ground; the lanes have a point every 2.5 m

@@ -27,7 +27,7 @@ expect: {{connected: true, contacts: 0, inside_fence: true, arrived_within_m: 0.
 control: {{rate_hz: 10}}
 duration_s: 9
 """
-CLOSED = ["keep_out: true", "fly_over: false"]
+CLOSED = ["keep_out: true", "height_m: 3, fly_over: false"]
 
 
 def _world(key: str, *starts: list[float], goal: str = "[1.5, 0]") -> Scenario:
@@ -69,7 +69,7 @@ def test_a_zone_blocks_no_radio_but_a_wall_does() -> None:
 
 @pytest.mark.parametrize("key", CLOSED)
 def test_starts_and_goals_above_are_refused(key: str) -> None:
-    _world("fly_over: true", [0, 0, 50], goal="[0, 0, 50]")
+    _world("height_m: 3", [0, 0, 50], goal="[0, 0, 50]")
     with pytest.raises(InputError, match="starts inside obstacles"):
         _world(key, [0, 0, 50])
     with pytest.raises(InputError, match=r"goal_m is .* inside obstacles"):

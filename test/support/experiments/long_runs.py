@@ -22,7 +22,7 @@ agreement:
   voters: [a, b, c]
   report_s: 1
   permits: {lease_s: 12, renew_s: 1, delay_s: 1.5}
-  jobs: [{name: report, every_s: 10}]
+  jobs: [{name: report, every_s: 10, missed: each}]
 security: {seal: identity}
 operators: [{name: ada, role: administrator}]
 commands:

@@ -73,7 +73,7 @@ def world_of(days: int, robots: int) -> dict[str, Any]:
             "permits": {},
             "jobs": [
                 {"name": "report", "every_s": 10, "missed": "latest"},
-                {"name": "backup", "schedule": "0 12 * * *"},  # due while all robots are off
+                {"name": "backup", "schedule": "0 12 * * *", "missed": "each"},  # due while all robots are off
             ],
         },
         "battery": {

@@ -23,7 +23,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.operators.commands import Brought, Objection, bring
 from swarm_consensus.systems.operators.configuration import orders_of
 from swarm_consensus.systems.operators.feasibility import Feasibility
-from swarm_consensus.systems.operators.order_syntax import Behave, OrderValidator, order
+from swarm_consensus.systems.operators.order_syntax import Behave, Form, OrderValidator, order
 from swarm_consensus.systems.operators.orders import OrderDesk, packet_of
 from swarm_consensus.systems.operators.roles import Order, Ruling, ruling_of, sign
 from swarm_consensus.systems.operators.station import OperatorStation, body_from, desk
@@ -257,3 +257,15 @@ def test_a_status_reports_each_new_ruling_for_two_seconds() -> None:
     assert report.rulings == rulings
     assert [*read(report.entries())] == [*recent.reports(50)] == [report]
     assert recent.reports(51) == ()
+
+
+@pytest.mark.parametrize(
+    ("stacked", "slots", "is_refused"),
+    [(False, [[0, 0, 0], [0, 0, 2]], True), (True, [[0, 0, 0], [0, 0, 2]], False), (False, [[0, 0], [3, 0, 2]], False)],
+)
+def test_slots_above_each_other_need_stacked_flight(stacked: bool, slots: list[list[float]], is_refused: bool) -> None:
+    drones = [{"name": name, "vehicle": "copter_450", "position_m": [0, y, 3]} for name, y in (("a", -4), ("b", 4))]
+    scenario = parsed(robots=drones, altitude_m=[1, 9], control={"stacked_flight": stacked})
+    assert (
+        "control.stacked_flight" in Feasibility(configs_of(scenario)[0])(order("formation", Form(slots)))
+    ) == is_refused

@@ -189,7 +189,7 @@ def test_the_computer_does_not_assume_that_a_lost_robot_has_limited_its_travel_t
 
 @pytest.mark.release
 def test_the_computer_runs_the_jobs_and_the_run_folder_has_its_log(tmp_path) -> None:
-    agreement, expect = {"jobs": [{"name": "count", "every_s": 2}]}, {"job_effects": {"count": 2}}
+    agreement, expect = {"jobs": [{"name": "count", "every_s": 2, "missed": "each"}]}, {"job_effects": {"count": 2}}
     with sc.Simulation(office_site(agreement=agreement, expect=expect, duration_s=5), physics="kinematic") as sim:
         assert sim.run().held
         folder = sim.save(tmp_path / "run").folder

@@ -194,7 +194,8 @@ radio: {range_m: 18, loss: 0.5}
 robots: [{group: r, vehicle: rover, count: 3, spawn: {polygon_m: [[-4, -4], [4, -4], [4, 4], [-4, 4]], spacing_m: 1}}]
 mission: {behaviour: go_to, goal_m: [0, 0]}
 quantities: [{name: heat, source: values, law: maximum, values: {r: 40}}]
-agreement: {jobs: [{name: report, every_s: 3}, {name: alarm, when: {quantity: heat, above: 30, quiet_s: 8}}]}
+agreement:
+  jobs: [{name: report, every_s: 3, missed: each}, {name: alarm, when: {quantity: heat, above: 30, quiet_s: 8}}]
 expect: {one_log: true, jobs_within_s: 8, job_effects: {alarm: 2}}
 duration_s: 19
 """

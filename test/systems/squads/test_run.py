@@ -35,7 +35,11 @@ robots:
   - {group: a, vehicle: rover, count: 4, spawn: {polygon_m: [[-8, -3], [-5, -3], [-5, 3], [-8, 3]], spacing_m: 1}}
   - {group: b, vehicle: rover, count: 4, spawn: {polygon_m: [[-1.5, -3], [1.5, -3], [1.5, 3], [-1.5, 3]], spacing_m: 1}}
   - {group: c, vehicle: rover, count: 4, spawn: {polygon_m: [[5, -3], [8, -3], [8, 3], [5, 3]], spacing_m: 1}}
-agreement: {jobs: [{name: one, every_s: 5}, {name: two, every_s: 5}, {name: three, every_s: 5}]}
+agreement:
+  jobs:
+    - {name: one, every_s: 5, missed: each}
+    - {name: two, every_s: 5, missed: each}
+    - {name: three, every_s: 5, missed: each}
 squads: {size: 4, barrier_s: 3}
 faults: [{robot: c_2, crash_s: 7.5}, {robot: c_3, crash_s: 7.5}]
 expect: {one_log: true, contacts: 0, jobs_within_s: 14, barriers_at_least: 6}
