@@ -331,11 +331,11 @@ def _examined(name: str, path: Path) -> tuple[Scenario, list[str]]:
     from swarm_consensus.scenario.checks.progress import target_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.limits import read_text  # noqa: PLC0415
     from swarm_consensus.scenario.partly import sure  # noqa: PLC0415
-    from swarm_consensus.scenario.reading.find import folder_of, folder_version  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import folder_of, version_of_world  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import examine  # noqa: PLC0415
     from swarm_consensus.scenario.reading.stored import purpose_of  # noqa: PLC0415
 
-    version, purpose = folder_version(path), purpose_of(path, moves=True)
+    version, purpose = version_of_world(path), purpose_of(path, moves=True)
     scenario, problems = examine(read_text(path), str(path), True, folder_of(path), version, purpose)
     for note in sure(lambda world: world.included_map.notes if world.included_map else (), scenario):
         sys.stdout.write(f"{name}: note: map: {note}\n")

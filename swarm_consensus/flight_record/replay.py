@@ -33,6 +33,7 @@ from swarm_consensus.systems.external.public import ExternalControl
 from swarm_consensus.systems.shared_map.public import SharedMapComponent
 from swarm_consensus.utilities.plugins import file_digest, is_inside, local_folders, restricted
 
+_LATER_READS = ("disk.load territories", "disk.load map.yaml", "disk.load map.pgm")  # older records lack them
 _ERRORS = {kind.__name__: kind for kind in (StorageError, KeyFault, BundleFault)}
 _FROM_OUTSIDE = ("KeyboardInterrupt", "MemoryError")
 _ABSENT: Any = None  # the real storage and key
@@ -238,10 +239,7 @@ class _Replay:
         """Return the recorded result. Further writes and signatures succeed, so that modified code can be compared."""
         answer = next((each for each in self._answers if each.call == name), None)
         if answer is None:
-            if kind not in (None, PENDING) and name not in (
-                "sign",
-                "disk.load territories",
-            ):  # old records lack the second
+            if kind not in (None, PENDING) and name != "sign" and name not in _LATER_READS:
                 raise _Unanswered(name)
             return bytes(SIGNATURE) if name == "sign" else None
         self._answers.remove(answer)

@@ -17,6 +17,7 @@ a computer may be on a dock: test/systems/shared_log/test_computers.py::test_the
 a computer may hide behind a corner: test/systems/shared_log/test_computers.py::test_a_rover_with_a_scanner_is_in_contact_with_the_computer_and_does_not_slow_down_for_it
 a computer reclaims no zone: test/systems/shared_log/test_computers.py::test_the_computer_reclaims_a_zone_from_a_robot_that_has_failed_outside_it
 a computer relies on a robot's limited travel: test/systems/shared_log/test_computers.py::test_the_computer_does_not_assume_that_a_lost_robot_has_limited_its_travel_towards_it
+a contact fails only a run that expects none: test/evaluation/test_default_expectations.py::test_contact_fails_a_run_unless_the_world_allows_it
 a corridor halves the clearance: test/safety/test_rectangle.py::test_in_a_corridor_a_rover_keeps_its_whole_margin_from_what_is_not_the_station
 a corridor has no sides and no end: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
 a corridor has no speed limit: test/systems/tasks/deliveries/test_stations.py::test_no_command_leaves_the_corridor_exceeds_its_speed_or_reaches_the_conveyor[0.0]
@@ -235,6 +236,7 @@ an internal error in the tick does not stop the robot: test/robot/test_internal_
 an interrupted action counts as not begun: test/systems/tasks/deliveries/test_loads.py::test_after_a_restart_in_mid_action_the_executor_tells_what_has_happened[False-False-failed-1]
 an invalid beam counts as free: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 an invisible teammate goes unnoticed: test/worlds/test_dead_spots.py::test_a_robot_that_looks_through_a_teammate_says_so_and_stands_without_the_radio
+an obstacle without a height is 3 m high: test/scenario/test_unknown_heights.py::test_robots_and_their_radio_take_it_for_higher_than_the_altitude_band
 an old order empties a later load: test/systems/tasks/deliveries/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
 an old scan stays current: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[5.0-60-False]
 an old state outlasts a shutdown: test/safety/test_restarted_witness.py::test_place_of_a_clean_shutdown_replaces_an_older_state
@@ -270,6 +272,7 @@ every way out of a corridor recedes from the station: test/safety/test_tolerance
 every world has stacked flight: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 frames with unknown territories are used: test/safety/test_territories.py::test_an_invalid_territory_is_not_stored_and_its_senders_frames_do_not_count[invalid0]
 freshness counts from the last request: test/systems/operators/test_authority.py::test_correct_gate_passes_the_scripted_scenario
+goals above each other need no stacked flight: test/safety/test_columns.py::test_world_that_needs_stacked_flight_is_refused_until_it_has_the_key[goals]
 joiners vote: test/robot/test_membership_ledger.py::test_a_joiner_has_no_vote_but_counts_against_a_group_that_misses_it
 lent power is still used: test/optimization/test_lent_power.py::test_lent_power_is_used_again_only_after_the_promise_has_ended
 line of sight ignores the tails: test/safety/test_shield_rules.py::test_a_robot_does_not_move_towards_a_wall_that_a_possible_link_touches[0.0-1.25-False]

@@ -287,3 +287,12 @@ def test_guessed_ground_may_be_simulated_but_not_deployed():
     assert list(guess_problems(parse_values(world(terrain=measured)))) == []
     guessed = parse_values(world(terrain=measured | {"guessed": True}))
     assert "replace terrain by a GeoTIFF" in next(guess_problems(guessed))
+
+
+def test_no_fleet_is_made_of_guessed_ground(tmp_path, capsys):
+    (path := tmp_path / "site.yaml").write_text(
+        dump(parse_values(world(terrain=grid(slope, BOUNDS) | {"guessed": True})))
+    )
+    assert main(["fleet", "make", str(path), "--out", str(tmp_path / "fleet")]) == 2
+    assert "site.yaml: terrain.guessed is true" in capsys.readouterr().err
+    assert list(tmp_path.iterdir()) == [path]

@@ -31,10 +31,11 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.assumed_brakes import limit_warnings
 from swarm_consensus.scenario.checks.emulation import emulation_warnings
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
+from swarm_consensus.scenario.checks.terrain import guess_problems
 from swarm_consensus.scenario.fingerprint import takes_updates
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.find import find_world, folder_of, folder_version, load
+from swarm_consensus.scenario.reading.find import find_world, folder_of, folder_version, load, version_of_world
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.migration import DERIVED_SINCE, is_migrated
@@ -92,11 +93,13 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     beside = folder_of(path)
     look_in(beside)
     scenario, floor_plan = with_floor_plan(load(path, moves=True))
+    if guesses := [*guess_problems(scenario)]:
+        raise InputError(f"{world}: {each}" for each in guesses)
     modules = own_modules(scenario, [beside] if (beside / MANIFEST).exists() else [Path.cwd(), beside])
     copies = read_files(modules.files)
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
-    is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_migrated(folder_version(path))
+    is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_migrated(version_of_world(path))
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     if not scenario.operators:
         text = text_with_administrator(text, scenario)

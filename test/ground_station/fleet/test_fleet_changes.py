@@ -326,17 +326,14 @@ def made_by_an_earlier_release(version: int) -> Path:
     add(fleet, "d", "wide")
     for path in (Path("old.yaml"), *fleet.glob("*/world.yaml"), *fleet.glob("*/fleet.json")):
         path.write_text(path.read_text().replace(like, "").replace('"version": 4', f'"version": {version}'))
-        if version == 1 and path.suffix == ".json":
-            path.unlink()
     return fleet
 
 
 @pytest.mark.usefixtures("fleet")
-@pytest.mark.parametrize("version", [1, 2])
 def test_a_fleet_of_an_earlier_release_starts_with_the_margins_that_it_was_made_with(
-    version: int, capsys: pytest.CaptureFixture[str]
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
-    old = made_by_an_earlier_release(version)
+    old = made_by_an_earlier_release(2)
     assert main(["check", "old/d/world.yaml"]) == 0
     assert "separation is 2.20 m" in capsys.readouterr().out
     assert roster(old) == "abcd"

@@ -23,7 +23,7 @@ def log(draft, rng):
 
 @feature(lambda case: case.scenario.agreement and case.scenario.agreement.jobs, needs="log")
 def jobs(draft, rng):
-    draft.set("agreement", jobs=[{"name": "report", "every_s": rng.randint(4, 9)}])
+    draft.set("agreement", jobs=[{"name": "report", "every_s": rng.randint(4, 9), "missed": "each"}])
     draft.set("expect", jobs_within_s=END_S)
 
 
