@@ -35,8 +35,8 @@ def take_fleet_defaults(args: argparse.Namespace, world: Path, *, signs: bool = 
     """
     from swarm_consensus.ground_station.fleet.record import KEYS, starting_of
     from swarm_consensus.network.key_files import PRIVATE
-    from swarm_consensus.scenario.key_sources import default_seal
     from swarm_consensus.scenario.reading.find import folder_version
+    from swarm_consensus.scenario.reading.key_sources import default_seal
 
     if (starting := starting_of(world)) is not None:
         args.seal = args.seal or starting.argument("seal")

@@ -14,7 +14,7 @@ from swarm_consensus.network.key_files import replace_file
 from swarm_consensus.network.link_settings import DESCRIPTIONS, LinkSettings, launch_values, read_link
 from swarm_consensus.robot.identity import Sealing
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.key_sources import hardware_seal
+from swarm_consensus.scenario.reading.key_sources import hardware_seal
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.stored import Purpose
 

@@ -33,9 +33,9 @@ from swarm_consensus.scenario.assumed_brakes import on_hardware
 from swarm_consensus.scenario.checks.emulation import emulated_radio
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import open_secrets, secrets_from, trust_from
-from swarm_consensus.scenario.key_sources import FolderKeys, default_seal
 from swarm_consensus.scenario.placement import place, placed_roster
 from swarm_consensus.scenario.reading.find import folder_version, load
+from swarm_consensus.scenario.reading.key_sources import FolderKeys, default_seal
 from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
 
 if TYPE_CHECKING:

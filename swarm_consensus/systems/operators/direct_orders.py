@@ -26,7 +26,7 @@ BEFORE_START: Final = -1  # the tick of an order that the robot knew when it sta
 _ANY_ROBOT: Final = (1 << ROBOTS) - 1  # bitmap
 
 
-class _Stored(msgspec.Struct, array_like=True, frozen=True):
+class _StoredOrders(msgspec.Struct, array_like=True, frozen=True):
     """The content of `FILE`: the fields ``data``, ``heard`` and ``is_own`` of each order in force."""
 
     version: Literal[1]
@@ -110,7 +110,7 @@ class DirectOrders:
         self.is_damaged = False
         data = disk.load(FILE)
         try:
-            stored = [] if data is None else msgspec.msgpack.decode(data, type=_Stored).orders
+            stored = [] if data is None else msgspec.msgpack.decode(data, type=_StoredOrders).orders
         except UNREADABLE:
             stored = []
             self.is_damaged = True
@@ -154,6 +154,6 @@ class DirectOrders:
         if self._is_saved or self.is_damaged:
             return
         self._is_saved = True
-        stored = _Stored(1, [(each.data, each.heard, each.is_own) for each in self.known])
+        stored = _StoredOrders(1, [(each.data, each.heard, each.is_own) for each in self.known])
         with suppress(StorageError):  # they are obeyed anyway, and a failing disk stops the robot
             self._disk.save(FILE, msgspec.msgpack.encode(stored))
