@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from enum import Enum
 from functools import partial
-from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
+from types import BuiltinMethodType, FunctionType, MethodType, ModuleType
 from typing import Any
 
 import numpy as np
@@ -14,7 +14,7 @@ import shapely
 
 from swarm_consensus.safety.per_site import PerSite
 
-_PLAIN = (str, bytes, bytearray, int, bool, type(None), Enum, range, type, ModuleType, BuiltinFunctionType)
+_PLAIN = (str, bytes, bytearray, int, bool, type(None), Enum, range, type, ModuleType)
 
 
 def differences(one: object, other: object, is_exempt: Callable[[str], bool]) -> Iterator[str]:
@@ -51,8 +51,8 @@ def _parts(value: Any) -> dict[str, Any] | None:
         return _items([(key if isinstance(key, _PLAIN) else place, e) for place, (key, e) in enumerate(value.items())])
     if isinstance(value, FunctionType):
         return _items(enumerate([cell.cell_contents for cell in value.__closure__ or ()]))
-    if isinstance(value, MethodType | partial):
-        return _items(enumerate([value.__self__] if isinstance(value, MethodType) else [value.func, *value.args]))
+    if isinstance(value, MethodType | BuiltinMethodType | partial):
+        return _items(enumerate([value.func, *value.args] if isinstance(value, partial) else [value.__self__]))
     if isinstance(value, list | tuple | deque) or type(value).__name__.startswith("vec"):
         return _items(enumerate(value))
     return {"PerSite()": value()} if isinstance(value, PerSite) else _attributes(value)
