@@ -12,7 +12,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import Harmless
 from swarm_consensus.scenario.placement import separation
-from swarm_consensus.scenario.roster import goal_named, names_of
+from swarm_consensus.scenario.roster import goal_named, names_of, route_named
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
 
@@ -62,14 +62,19 @@ def stacked_starts(scenario: Scenario) -> str:
     return _first_stack(starts)
 
 
-def stacked_goals(scenario: Scenario) -> str:
-    """Return a text on the first two goals or ends of routes that share a column; '' if there are none."""
+def stacked_goals(scenario: Scenario, *, with_loops: bool = False) -> str:
+    """Return a text on the first two goals or ends of routes that share a column; '' if there are none.
+
+    No robot stays at the end of a route that repeats, so that counts only `with_loops`.
+    """
+    mission = scenario.mission
     goals: list[_Place] = []
     for entry in scenario.robots:
         model = model_of(scenario, entry.vehicle)
         for name in names_of(entry):
-            goal = goal_named(scenario.mission, name)
-            if goal is not None and goal is not scenario.mission.goal_m:  # robots gather round a common goal
+            goal, is_loop = goal_named(mission, name), mission.repeat and len(route_named(mission, name)) > 1
+            is_own = goal is not mission.goal_m  # robots gather round a common goal
+            if goal is not None and is_own and (with_loops or not is_loop):
                 goals.append((f"the goal of {name}", [*goal, *(entry.position_m or [])[len(goal) :]], model))
     return _first_stack(goals)
 

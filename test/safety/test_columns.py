@@ -98,7 +98,14 @@ def test_world_that_needs_stacked_flight_is_refused_until_it_has_the_key(describ
     assert any("may land on a robot" in note for note in weaker(scenario))
 
 
-@pytest.mark.parametrize("described", [world([3, 0, 4]), world([0, 0, 4], "multirotor")], ids=["apart", "no autopilot"])
+LOOPS = {"behaviour": "go_to", "routes_m": {"low": [[0, 0], [5, 5]], "high": [[3, 0], [5, 5]]}, "repeat": True}
+
+
+@pytest.mark.parametrize(
+    "described",
+    [world([3, 0, 4]), world([0, 0, 4], "multirotor"), world([3, 0, 4], mission=LOOPS)],
+    ids=["apart", "no autopilot", "loops"],
+)
 def test_other_worlds_get_no_stacked_flight_and_no_warning(described):
     scenario = parse_values(described)
     assert not is_stacked(scenario)

@@ -53,7 +53,7 @@ def _with_implied_stacking(scenario: Scenario) -> Scenario:
     """Switch stacked flight on if starts or goals are above each other, as releases up to 0.6.0 do."""
     if scenario.control.stacked_flight is None:
         with suppress(LookupError, ValueError, TypeError):  # the checks name an invalid vehicle or position
-            if stacked_starts(scenario) or (scenario.mission.goals_m and stacked_goals(scenario)):
+            if stacked_starts(scenario) or (scenario.mission.goals_m and stacked_goals(scenario, with_loops=True)):
                 return replace(scenario, control=replace(scenario.control, stacked_flight="implied"))
     return scenario
 
