@@ -179,6 +179,21 @@ def test_a_rectangle_that_restarts_at_the_conveyor_backs_out(way, vehicle):
 
 
 @pytest.mark.slow
+def test_a_rectangle_that_has_no_room_to_steer_beside_its_station_backs_out_straight():
+    world = conveyor_world("alongside", gap=0.15, vehicle=AMR)
+    (station,) = world["places"]
+    nearer = [station["at_m"][0] + 0.065, 0.0]  # 0.085 m are left, and it keeps 0.08 m
+    world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": nearer, "heading_rad": 1.5708}]
+    world["tasks"][0]["stops"].pop(0)
+    sim = played(
+        world | {"duration_s": 15, "control": {"rate_hz": 10, "starts": "anywhere"}},
+        until=lambda state: state.time > 2 and math.dist(state.positions[0, :2], nearer) > 1.0,
+    )
+    assert not sim.done
+    assert all(sim.verdict().expectations)
+
+
+@pytest.mark.slow
 def test_a_rectangle_without_a_lease_backs_out_across_the_middle_of_its_charger():
     place = {"name": "charger", "at_m": [0, 0], "heading_rad": 0, "approach_m": 0.8, "within_m": 0.1}
     keys = {

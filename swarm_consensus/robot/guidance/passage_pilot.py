@@ -48,6 +48,7 @@ _RETRY_S: Final = 20.0
 _SLOWER: Final = ((1.0, 1.0), (0.5, 0.5), (0.6, 0.15), (0.2, 0.3), (0.3, 0.0), (0.0, 0.2))  # on a line
 _TURNS: Final = ((0.0, 1.0), (0.0, 0.5), (0.0, 0.2), (0.4, 0.05), (0.4, 0.0))  # towards it; driving may make room
 _WIDER: Final = ((0.5, 0.8), (0.3, 0.4), (0.3, 0.2), (0.3, 0.08), (0.3, 0.0), (0.0, 0.2))  # away from a wall
+_STRAIGHTER: Final = (1.0, 0.3, 0.0)  # shares of the yaw rate, out of a station
 
 
 class PassagePilot:
@@ -92,11 +93,19 @@ class PassagePilot:
             return command
         share = rule.speed / max(abs(speed), rule.speed)
         turn = share * min(max(command.yaw_rate, -self._steering.yaw_rate / share), self._steering.yaw_rate / share)
+        turn = self._along_station(share * speed, turn, pose.heading)
         ahead = (offsets - 0.1 * share * speed) * cmath.rect(1.0, -0.1 * turn)
         spare = 0.0 if self._gap(ahead) >= self._gap(offsets) else 0.5 * STEERING
         self.blocker = rule.blocker(share * speed, turn, spare)
         kept = 1.0 if self.blocker is None else rule.share(share * speed, turn, spare)
         return VelocityCommand(kept * share * command.linear, kept * turn)
+
+    def _along_station(self, speed: float, turn: float, heading: float) -> float:
+        """Return as much of a yaw rate, rad/s, as a rover that leaves can have without swinging into the station."""
+        rule = self._rule
+        if rule.station is None or not rule.station.is_left_by(heading, speed, 0.0):
+            return turn
+        return next((each * turn for each in _STRAIGHTER if rule.share(speed, each * turn)), turn)
 
     def _gap(self, offsets: Points) -> float:
         """Return the distance from the rectangle to points in its frame, m."""
