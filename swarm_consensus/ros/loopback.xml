@@ -4,7 +4,7 @@
      that lists it in ROS_STATIC_PEERS.
      It has no multicast address, on which it would also receive from the network, and no shared memory that a killed
      process could leave locked. It therefore announces itself to every possible local participant, so that programs
-     with the default settings find it within a second. Its writers also match the readers of discovery.xml. -->
+     with the default settings find it. Its writers also match the readers of discovery.xml. -->
 <profiles xmlns="http://www.eprosima.com/XMLSchemas/fastRTPS_Profiles">
   <transport_descriptors>
     <transport_descriptor>

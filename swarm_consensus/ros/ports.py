@@ -33,6 +33,11 @@ def listeners(domain: int) -> set[Listener]:
     return found
 
 
+def participant_count(domain: int) -> int:
+    """Return how many participants a domain has on this machine. Each has one even port, for discovery."""
+    return len({each.port for each in listeners(domain) if each.port % 2 == 0})
+
+
 def own_listeners(domain: int) -> set[Listener]:
     """Return those of the `listeners` that belong to this process."""
     own = set()

@@ -26,10 +26,15 @@ OBSERVERS = ("_ros2cli", "recorder", "rosbag", "foxglove", "rosbridge", "rqt", "
 UNNAMED = "_NODE_NAME_UNKNOWN_"  # the node name of an endpoint until ROS has learnt it
 
 
+def is_observer(endpoint: Any) -> bool:
+    """Return whether a subscription belongs to a tool that only shows or records messages."""
+    return any(part in endpoint.node_name for part in OBSERVERS)
+
+
 def _drivers(node: Node, topic: str) -> list[Any]:
     """Return the subscribers of a command topic: never a deadman, and observers only if there are no others."""
     found = [each for each in node.get_subscriptions_info_by_topic(topic) if each.node_name != deadman.NAME]
-    return [each for each in found if not any(part in each.node_name for part in OBSERVERS)] or found
+    return [each for each in found if not is_observer(each)] or found
 
 
 def driver_types(node: Node, topic: str) -> list[str]:

@@ -1,14 +1,14 @@
 """Keeps a simulation from commanding a real vehicle whose driver runs on the same computer.
 
-ROS does not say which subscriber of ``cmd_vel`` is a driver. So each one counts as a driver, unless it is part of a
-simulation, is a known tool, or the user has named it.
+ROS does not say which subscriber of ``cmd_vel`` is a driver. So each one counts as a driver, unless it is a
+simulator, which publishes ``/clock``, is a known tool, or the user has named it.
 """
 
 from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any
 
 from rclpy.node import Node
@@ -16,24 +16,36 @@ from rclpy.node import Node
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.environment import SIM_NETWORK
-from swarm_consensus.ros.ports import listeners, own_listeners
-from swarm_consensus.ros.robot.commands import OBSERVERS, UNNAMED, node_of
+from swarm_consensus.ros.ports import participant_count
+from swarm_consensus.ros.robot.commands import UNNAMED, is_observer, node_of
 
 VARIABLE = "SWARM_SIM_SUBSCRIBERS"  # names of further nodes that may subscribe, comma-separated
-DISCOVERY_S = 1.0  # for the programs that already run to answer a new participant
+DISCOVERY_S = 4.0  # at most, to discover the programs that already run; Fast DDS announces them every 3 s
+SETTLE_S = 0.3  # from a participant's first endpoint to its last
 NAMING_S = 10.0  # for the name of a subscriber's node, which arrives after the subscriber; a plain DDS reader has none
 _POLL_S = 0.01
+_OF_EACH = "ros_discovery_info"  # a topic that each participant of ROS publishes
 _SIMULATORS = ("world", "gazebo_bridge", "ros_gz_bridge", deadman.NAME)
 
 
 def refuse_foreign_subscribers(node: Node, topics: Iterable[str]) -> None:
     """Raise `SwarmError` if a driver may subscribe to one of the topics. Call this when the node is new."""
-    domain = node.context.get_domain_id()
-    if listeners(domain) - own_listeners(domain) or os.environ.get(SIM_NETWORK) == "1":
-        time.sleep(DISCOVERY_S)
+    _await_discovery(node)
     for topic in topics:
         if problem := _problem(node, topic):
             raise SwarmError(problem)
+
+
+def _await_discovery(node: Node) -> None:
+    """Wait until a node knows the other participants. Only those of this computer can be counted."""
+    if os.environ.get(SIM_NETWORK) == "1":
+        time.sleep(DISCOVERY_S)
+        return
+    count, until = participant_count(node.context.get_domain_id()), time.monotonic() + DISCOVERY_S
+    if count > 1:
+        while len(node.get_publishers_info_by_topic(_OF_EACH, no_mangle=True)) < count and time.monotonic() < until:
+            time.sleep(_POLL_S)
+        time.sleep(SETTLE_S)
 
 
 class SubscriberGuard:
@@ -43,25 +55,29 @@ class SubscriberGuard:
         self._node, self._topic = node, topic
         self._checked: tuple[Any, int] = (None, 0)  # the publisher, and how many subscribers it had
 
-    def check(self, publisher: Any, stop: Callable[[], None]) -> None:
-        """If a driver may subscribe, call `stop`, in case the last command has reached it, and raise `SwarmError`."""
+    def problem(self, publisher: Any) -> str:
+        """Return why the robot must not publish, or ''. The graph is read only if the subscribers have changed."""
         found = (publisher, 0 if publisher is None else publisher.get_subscription_count())
         if found != self._checked and (problem := _problem(self._node, self._topic)):
-            stop()
-            raise SwarmError(problem)
+            return problem
         self._checked = found
+        return ""
 
 
 def _problem(node: Node, topic: str) -> str:
     """Return the refusal of the first subscriber that may be a driver, or ''."""
     until = time.monotonic() + NAMING_S
-    subscribers = node.get_subscriptions_info_by_topic(topic)
-    while any(each.node_name == UNNAMED for each in subscribers) and time.monotonic() < until:
-        time.sleep(_POLL_S)
-        subscribers = node.get_subscriptions_info_by_topic(topic)
     allowed = {*_SIMULATORS, *os.environ.get(VARIABLE, "").replace(",", " ").split()}
-    for each in subscribers:
-        if each.node_name not in allowed and not any(part in each.node_name for part in OBSERVERS):
+    while True:
+        subscribers = node.get_subscriptions_info_by_topic(topic)
+        unknown = [each for each in subscribers if each.node_name not in allowed and not is_observer(each)]
+        clocks = node.get_publishers_info_by_topic("/clock") if unknown else []
+        if all(each.node_name != UNNAMED for each in (*unknown, *clocks)) or time.monotonic() >= until:
+            break
+        time.sleep(_POLL_S)
+    simulators = {node_of(each) for each in clocks if each.node_name != UNNAMED}
+    for each in unknown:
+        if node_of(each) not in simulators:
             return (
                 f"{node_of(each)} subscribes to {topic}, so this simulation could drive a real vehicle: use another"
                 f" ROS_DOMAIN_ID, or end that node. If it drives nothing, set {VARIABLE}={each.node_name}"

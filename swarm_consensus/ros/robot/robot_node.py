@@ -63,6 +63,7 @@ from visualization_msgs.msg import MarkerArray
 
 from swarm_consensus import __version__
 from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.errors import SwarmError
 from swarm_consensus.flight_record.folder import RecordFolder
 from swarm_consensus.flight_record.recorded_agent import RecordedAgent
 from swarm_consensus.flight_record.recorder import FlightRecorder
@@ -197,6 +198,7 @@ class RobotNode(GuardedNode):
     """
 
     emulator: RadioEmulator | None = None  # set by `emulate`
+    _guard: SubscriberGuard | None = None  # set by `shun_vehicles`
 
     def __init__(
         self,
@@ -219,7 +221,7 @@ class RobotNode(GuardedNode):
         qualities = LOCKSTEP if pace == "lockstep" else CLOCK
         frame, usual = cmd_vel_frame or f"{self._name}/base_link", agent.config.vehicle.dims == 3
         self._commands = CommandPublisher(self, stamped, qualities.command, frame, self._rate, usual)
-        self._guard: SubscriberGuard | None = None  # set by `shun_vehicles`
+        self.on_refusal: Callable[[SwarmError], None] = _raise
         self._heading = 0.0  # rad, from the last odometry
         self.link = RadioLink(self, None, network, OWN_TOPICS) if pace == "clock" else None
         self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air) if self.link is None else None
@@ -329,7 +331,7 @@ class RobotNode(GuardedNode):
         self.emulator = self._inputs.emulator = emulator
 
     def shun_vehicles(self) -> None:
-        """Make a simulated robot's tick raise `SwarmError` if a real vehicle may receive its commands."""
+        """Make a simulated robot call `on_refusal` in place of a tick if a real vehicle may receive its commands."""
         self._guard = SubscriberGuard(self, self._commands.topic)
 
     def _wants(self, publisher: Any) -> bool:
@@ -408,9 +410,17 @@ class RobotNode(GuardedNode):
             self.get_logger().warning(text, once=True)
             self.on_left()
 
+    def _is_refused(self) -> bool:
+        publisher = self._commands.publisher
+        if self._guard is None or not self._wants(publisher) or not (problem := self._guard.problem(publisher)):
+            return False
+        self.stop()  # the last command may have reached that subscriber
+        self.on_refusal(SwarmError(problem))
+        return True
+
     def _tick(self, tick_input: TickInput) -> None:
-        if self._guard is not None and self._wants(self._commands.publisher):
-            self._guard.check(self._commands.publisher, self.stop)  # also before the status, which arms a drone
+        if self._is_refused():  # also before the status, which arms a drone
+            return
         began = time.monotonic()
         if tick_input.odometry is not None:
             self._heading = heading_of(tick_input.odometry.orientation)
@@ -652,6 +662,10 @@ class ComputerNode(RobotNode):
         self.get_logger().info(status.text)
 
 
+def _raise(error: SwarmError) -> None:
+    raise error
+
+
 def set_back(last: Status, behind: float) -> Status:
     """Return the status of a robot whose clock is `behind` its last tick, in s."""
     mode = f"stopped: the clock was set back; resumes in {behind:.1f} s"
@@ -770,8 +784,13 @@ def serve(node: RobotNode, agent: Agent, params: RobotParameters, leaves: bool =
     node.get_logger().info(f"swarm_consensus {__version__}")
     for text in notes(params, agent.config):
         node.get_logger().warning(text)
-    loop = EventLoop()
-    loop.add(node)
+    loop, refusals = EventLoop(node), list[SwarmError]()
+
+    def refuse(error: SwarmError) -> None:  # the executor would log an exception with its traceback
+        refusals.append(error)
+        loop.end()
+
+    node.on_refusal = refuse
     gc.freeze()  # objects created so far are permanent: exclude them from garbage collection
     if leaves:
         node.on_left = loop.end
@@ -785,6 +804,8 @@ def serve(node: RobotNode, agent: Agent, params: RobotParameters, leaves: bool =
             agent.close()
         except StorageError as error:  # not a failure of the node, which systemd would restart
             node.get_logger().warning(f"its last writes are lost, but nothing that it has acknowledged: {error}")
+    if refusals:
+        raise refusals[0]
 
 
 def notes(params: RobotParameters, config: AgentConfig) -> list[str]:

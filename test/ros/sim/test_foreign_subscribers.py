@@ -13,6 +13,7 @@ import pytest
 from geometry_msgs.msg import TwistStamped
 from rclpy.node import Node
 from ros.fakes import orders
+from rosgraph_msgs.msg import Clock
 
 from swarm_consensus.cli import main
 from swarm_consensus.errors import SwarmError
@@ -39,6 +40,8 @@ os._exit(0)
 def subscriber(name: str) -> Iterator[None]:
     node = Node(name, start_parameter_services=False)
     node.create_subscription(TwistStamped, "/r0/cmd_vel", print, CLOCK.command)
+    if name == "own_simulator":
+        node.create_publisher(Clock, "/clock", 1)
     try:
         yield
     finally:
@@ -50,7 +53,7 @@ def test_a_simulated_robot_ends_when_a_driver_appears(ros: int, monkeypatch: pyt
     robot, stops = simulated_node(Agent(orders()), "clock"), []
     monkeypatch.setattr(robot, "stop", lambda: stops.append(True))
     try:
-        with subscriber("world"), subscriber("_ros2cli_77"), subscriber("ros_gz_bridge"), subscriber("plotter"):
+        with subscriber("own_simulator"), subscriber("_ros2cli_77"), subscriber("ros_gz_bridge"), subscriber("plotter"):
             robot._tick(TickInput(1, None, ()))
             with subscriber("base"), pytest.raises(SwarmError, match=f"/base subscribes.*{VARIABLE}=base"):
                 robot._tick(TickInput(2, None, ()))
