@@ -160,7 +160,8 @@ def test_make_and_preflight_warn_of_toys_random_starts_and_the_default_mission(
         assert main([*command.split(), "site.yaml"]) == status
         said = capsys.readouterr().err
         assert all(each in said for each in ("placeholder", "{starts: anywhere}", "{behaviour: wait}")), said
-    repairs = {"vehicles": {"rover": ROVER}, "control": {"starts": "anywhere"}, "mission": {"behaviour": "wait"}}
+    measured = ROVER | {"braking_m_s2": 1}
+    repairs = {"vehicles": {"rover": measured}, "control": {"starts": "anywhere"}, "mission": {"behaviour": "wait"}}
     Path("site.yaml").write_text(write(toy | repairs))
     assert (main(["fleet", "make", "site.yaml"]), capsys.readouterr().err) == (0, "")
     assert main(["fleet", "add", "late", "--vehicle", "multirotor"]) == 0

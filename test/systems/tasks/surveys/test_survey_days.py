@@ -98,9 +98,12 @@ def test_drone_without_a_territory_hovers_through_a_battery_change_that_outlasts
 
 
 def test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed():
-    site = world(3, "bc")
+    site = world(3)
     site["tasks"][0]["survey"]["polygon_m"] = [[0, 0], [70, 0], [70, 72], [0, 72]]
     day = Day(site)
+    day.until(lambda: {part.robot for entry in day.board(0).open.values() for part in entry.parts} >= {"b", "c"})
+    for robot in (1, 2):
+        day.engine._drones.drones[robot].firmware.charge = 0.2  # the reserve
     day.until(lambda: day.holds(0))
     assert len(day.board(0).open[1].parts) > 1
     day.until(lambda: day.board(0).outcomes)
