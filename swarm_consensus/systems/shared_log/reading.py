@@ -102,7 +102,8 @@ class SharedLog:
         # the most up-to-date log, by Raft's election rule, has all committed entries
         robot = max(self.saved, key=lambda name: (_last_term(self.saved[name]), self.last(name)))
         reached, saved = Machines(self.layout.reached(robot, machines)), self.saved[robot]
-        sessions, first, committed = Sessions(reached), saved.snapshot.index + 1, []
+        sessions, first = Sessions(reached), saved.snapshot.index + 1
+        committed: list[Entry] = []
         sessions.restore(saved.snapshot.state)
         for index, entry in enumerate(saved.entries, first):
             if not self.is_committed(index, [other for other in self.saved if self.entry(other, index) == entry]):
