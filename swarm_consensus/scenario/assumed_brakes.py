@@ -85,7 +85,7 @@ def with_speeds(config: AgentConfig, own: float, planned: tuple[float, ...]) -> 
     """
     roster, before = list(config.roster), config.roster[config.index]
     roster[config.index] = replace(before, speed=own)
-    task = replace(config.task, cruise=min([config.task.cruise, *planned]))
+    task = replace(config.task, cruise=min([config.task.cruise or math.inf, *planned]))
     return replace(config, roster=tuple(roster), task=task, planned_speeds=planned, advertised_speed=before.speed)
 
 

@@ -38,6 +38,7 @@ class Drone:
         self.kind, self.disk, self.tick = kind, MemoryDisk(), 0
         self.position, self.velocity, self.state = np.array([0.0, 0.0, GROUND]), np.zeros(3), LifeState.READY
         self.charge, self.located, self.starts = None, True, 0
+        self.deviation = 0.0  # m, which the odometry reports
         self.start(False)
 
     def start(self, rejoin):
@@ -49,7 +50,8 @@ class Drone:
 
     def run(self, seconds):
         for _ in range(round(seconds * RATE)):
-            seen = Odometry(self.tick, self.position, LEVEL, self.velocity, np.zeros(3)) if self.located else None
+            odometry = Odometry(self.tick, self.position, LEVEL, self.velocity, np.zeros(3), self.deviation)
+            seen = odometry if self.located else None
             away = "" if self.state is LifeState.IN_SWARM else self.state.value
             given = TickInput(self.tick, seen, (), charge=self.charge, away=away, vehicle=VehicleState(self.state))
             output = self.agent.tick(given)
@@ -292,4 +294,14 @@ def test_a_drone_whose_battery_stops_reporting_returns_and_stays_down():
     assert drone.position == pytest.approx([0.0, 0.0, GROUND], abs=0.1)
     drone.agent.order("arm")
     assert "its charge is unknown" in drone.run(2.0).text
+    assert not drone.running
+
+
+@pytest.mark.slow
+def test_a_drone_whose_localiser_is_lost_hovers_and_can_land():
+    drone = flying()
+    drone.deviation = 10.0
+    assert "its localiser reports an error of 10 m" in drone.run(1.0).text
+    drone.agent.order("land")
+    drone.run(25.0)
     assert not drone.running
