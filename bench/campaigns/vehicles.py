@@ -28,6 +28,7 @@ from experiments import baselines
 from experiments.campaign import carried_on, options
 from experiments.records import Judged, fingerprint, named, read
 from joblib import delayed
+from msgspec import structs
 from rich.console import Console
 from rich.table import Table
 
@@ -55,6 +56,7 @@ from swarm_consensus.scenario import (
 )
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import PlacedRobot, place
+from swarm_consensus.scenario.stacking import stacked_goals, stacked_starts
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
@@ -184,6 +186,8 @@ def random_swarm(seed: int, *, storm: bool = False) -> Scenario:
     rng = np.random.default_rng(seed)
     while True:
         drawn = _drawn(rng, STORM if storm else STRONGER if seed % BLOWN == BLOWN - 1 else 1.0)
+        if drawn is not None and (stacked_starts(drawn) or stacked_goals(drawn)):
+            drawn = structs.replace(drawn, control=structs.replace(drawn.control, stacked_flight=True))
         if drawn is not None and not check(drawn):
             return drawn
 

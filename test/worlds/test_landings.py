@@ -22,6 +22,7 @@ from swarm_consensus.vehicles.mavlink.tuning import Traffic
 
 pytestmark = pytest.mark.slow
 CONTACT = 0.72  # m, between the centres of two copter_450
+STACKED = {"stacked_flight": True}
 PLAIN_GPS = {"gnss_error_m": [1.0, 2.5], "barometer_drift_m": 0.5, "placement_error_m": 2.0}
 
 
@@ -129,7 +130,7 @@ def test_a_crowd_that_has_gathered_at_several_altitudes_lands_apart():
 
 @pytest.mark.release
 def test_a_drone_above_a_parked_one_lands_beside_it():
-    flight = Flight(world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]])).arm(1).arrive(1)
+    flight = Flight(world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]], control=STACKED)).arm(1).arrive(1)
     assert flight.positions[1, :2] == pytest.approx([0, 0], abs=0.3)
     assert math.dist(*flight.order("disarm").ends()) >= CONTACT + 1.0  # plus both tracking error bounds
 
@@ -158,7 +159,7 @@ STACK = [[0, 0], [6, 0], [-10, 0]], [[0, 0, 3], [0, 0, 7], [-10, 0, 3]]
 @pytest.mark.release_after(1)
 @pytest.mark.parametrize(("mutant", "failures"), [("", set()), ("ignores_columns", {"contact"})])
 def test_the_column_below_a_failsafe_landing_is_cleared(mutant, failures):
-    flight = Flight(world(*STACK), mutant).arm().arrive().drain(1)
+    flight = Flight(world(*STACK, control=STACKED), mutant).arm().arrive().drain(1)
     assert flight.until(lambda: flight.positions[1, 2] < 0.2).order("disarm").finish() == failures
 
 
@@ -173,7 +174,7 @@ def test_the_last_drone_lands_although_it_has_no_link(mutant, failures):
 @pytest.mark.release
 @pytest.mark.parametrize("groups", [[0, 1, 0], [2, 1, 0]])
 def test_partitioned_drone_above_another_lands(groups):
-    flight = Flight(world(*STACK, control={"land_after_s": 10})).arm().arrive()
+    flight = Flight(world(*STACK, control=STACKED | {"land_after_s": 10})).arm().arrive()
     flight.engine.outages.append(Outage(flight.engine.time, math.inf, np.array(groups)))
     flight.until(lambda: flight.positions[1, 2] < 0.2).order("disarm").ends()
 

@@ -46,4 +46,4 @@ def _covers(grid: Grid, plan: bytes, image: bytes) -> bool:
         )
     )
     is_known = np.pad(grid.cells != UNKNOWN, 1)[np.ix_(columns + 1, rows + 1)]  # the border stands for all outside
-    return np.count_nonzero(was_known & is_known) >= _COVERED * np.count_nonzero(was_known)
+    return bool(np.count_nonzero(was_known & is_known) >= _COVERED * np.count_nonzero(was_known))

@@ -9,6 +9,7 @@ import math
 import re
 from collections import defaultdict
 from collections.abc import Callable
+from itertools import combinations
 from typing import Any
 
 import numpy as np
@@ -86,6 +87,11 @@ def draw(seed: int) -> tuple[dict[str, Any], Orders]:
         "faults": [],
         "duration_s": end + 1.0 + DEADLINE_S,
     }
+    least = 2.0 * (model.radius + model.reach + vehicle.get("localisation_m", model.localisation)[0])
+    if any(
+        math.dist(one[:2], other[:2]) < least and abs(one[2] - other[2]) > 0.05 for one, other in combinations(goals, 2)
+    ):
+        world["control"]["stacked_flight"] = True
     for name in rng.choice(names, rng.choice([1, 1, 2]), replace=False).tolist():
         _add_fault(world, name, rng.uniform(0.5, end + 12.0), rng)
     if rng.random() < SIGNED:
