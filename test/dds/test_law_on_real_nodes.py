@@ -14,6 +14,7 @@ from dds.machines import DESK, ROOT
 
 from swarm_consensus.flight_record.reader import read_sessions
 from swarm_consensus.network.frame import decode
+from swarm_consensus.network.kinds import ORDER
 from swarm_consensus.network.seal import inside
 
 PAGE = (ROOT / "docs" / "tutorials" / "paper.md").read_text(encoding="utf-8")
@@ -30,7 +31,8 @@ def sent_and_received(folder: Path) -> tuple[dict[int, np.ndarray], set[tuple[in
     ((session,), _) = read_sessions(folder)
     sent, received = {}, set()
     for tick in session.ticks():
-        received |= {(frame.sender, frame.tick) for frame in map(decode, map(inside, tick.input.frames))}
+        frames = [decode(inside(packet)) for packet in tick.input.frames if not packet.startswith(ORDER)]
+        received |= {(frame.sender, frame.tick) for frame in frames}
         if tick.frame:
             frame = decode(inside(tick.frame))
             sent[frame.tick] = np.array(frame.position)

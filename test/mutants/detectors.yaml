@@ -42,9 +42,11 @@ a door closes on its holder: test/systems/zones/test_door_requests.py::test_a_jo
 a door is confirmed for ever: test/systems/zones/test_door_requests.py::test_a_robot_stops_in_a_door_that_is_no_longer_reported_open
 a drone above the ceiling flies on: test/safety/test_terrain.py::test_drone_stops_at_a_drop_and_goes_on_once_it_has_descended
 a drone arms at its boot: test/robot/test_arm_orders.py::test_a_drone_without_a_position_stays_disarmed
+a drone arms with an unknown charge: test/vehicles/test_battery_checks.py::test_an_unknown_charge_keeps_a_drone_that_returns_by_it_on_the_ground[True]
 a drone below the floor flies on: test/safety/test_terrain.py::test_drone_stops_before_a_cliff_and_goes_on_once_it_has_climbed
 a drone does not plan around one lost robot: test/systems/tasks/surveys/test_photographing.py::test_drone_with_a_low_battery_flies_home_around_a_lost_one
 a drone does not wait for a battery change: test/systems/tasks/surveys/test_survey_days.py::test_drone_without_a_territory_hovers_through_a_battery_change_that_outlasts_land_after_s
+a drone flies on after its battery has fallen silent: test/robot/test_life_cycle.py::test_a_drone_whose_battery_stops_reporting_returns_and_stays_down
 a drone in failsafe hovers for ever: test/worlds/test_landings.py::test_a_drone_that_its_link_keeps_stopped_lands[False]
 a drone keeps no column: test/safety/test_columns.py::test_drone_passes_above_a_rover_only_with_stacked_flight[False]
 a drone leaves its column unheard: test/safety/test_shield_rules.py::test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state
@@ -135,6 +137,7 @@ a replica keeps what a failed entry has changed: test/robot/test_internal_errors
 a report counts from the start of its author: test/safety/test_restarted_witness.py::test_restarted_robot_doubts_an_old_sign_of_life_unless_its_disk_confirms_it[True]
 a report counts from the start of its reader: test/safety/test_restarted_witness.py::test_report_from_before_the_own_earlier_grants_had_expired_does_not_count
 a report with doubt locates a robot: test/safety/test_restarted_witness.py::test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt[in doubt]
+a reported position error widens no margin: test/robot/test_reported_error.py::test_a_rover_keeps_the_reported_error_from_a_wall_ahead[2.0]
 a restart ends a promised area: test/safety/test_promised_areas.py::test_a_robot_that_has_started_stands_until_a_quorum_has_heard_it_or_any_promise_has_expired
 a restart ends the doubt about the site: test/systems/site_updates/test_updates_with_faults.py::test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_walls
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
@@ -179,6 +182,7 @@ a robot with holes vouches for names: test/systems/tasks/board/test_history.py::
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
 a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
+a rover drives along a wall while its error grows: test/robot/test_reported_error.py::test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover may stray a little farther off the floor in every tick: test/safety/test_tolerances.py::test_slow_commands_take_a_rover_off_the_floor_of_its_teammates_only_once
 a rover swings at its station when its way out is blocked: test/worlds/test_true_bodies.py::test_a_docked_rectangle_that_another_robot_keeps_from_backing_out_waits_without_swinging
@@ -254,6 +258,7 @@ any picture beside a lane replaces its own: test/systems/tasks/surveys/test_reta
 any program counts as a joystick: test/worlds/test_true_bodies.py::test_only_the_takeover_input_lifts_the_stop_out_of_contact
 any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resume_that_ends_a_halt_confirms_nothing
 anybody may update the site: test/systems/site_updates/test_updates_with_faults.py::test_robots_refuse_the_signature_of_a_commander[2]
+assumed brakes allow the full speed: test/scenario/test_assumed_brakes.py::test_a_cart_with_the_weakest_brakes_stays_clear_of_a_wall[joystick]
 blocked robots take no turns to stop: test/robot/test_time_slicing.py::test_unblocked_robot_never_stops_and_an_announced_stop_is_kept
 both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]

@@ -24,7 +24,8 @@ from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import folder_version
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.stored import Purpose
+from swarm_consensus.scenario.reading.migration import is_migrated
+from swarm_consensus.scenario.reading.stored import Purpose, advise
 from swarm_consensus.utilities.plugins import file_digest, look_in, use_copies
 
 MAKE = "run 'swarm fleet make' to create it"
@@ -58,8 +59,19 @@ def retired_in(fleet: Path) -> tuple[str, ...]:
 def _members(text: str, version: int | None) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
     """Return a world file with its robots, operators and devices, or raise `InputError`."""
     scenario = parse(text, WORLD, version=version, purpose=Purpose.MOVE)
+    if is_migrated(version):
+        advise([f"{WORLD}: {risk}; new folders from 'swarm fleet make' are safer" for risk in _risks(scenario)])
     robots = [robot.name for robot in placed_roster(scenario)]
     return scenario, robots, operators_of(scenario), devices_of(scenario)
+
+
+def _risks(scenario: Scenario) -> Iterator[str]:
+    """Yield what the robots of an earlier release's folder allow, and those of a new one do not by default."""
+    if scenario.armed:
+        yield "the robots move as soon as they are switched on"
+    if not scenario.operators:
+        yield "nobody can halt the whole fleet"
+    yield "other computers can reach the robots' ROS topics without a key"
 
 
 def _check_folder(folder: Path, now: int) -> Iterator[str]:

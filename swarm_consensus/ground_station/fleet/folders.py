@@ -10,7 +10,7 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.ground_station.fleet.administrator import text_with_administrator
+from swarm_consensus.ground_station.fleet.administrator import text_with_administrator, with_administrator
 from swarm_consensus.ground_station.fleet.modules import (
     own_modules,
     read_files,
@@ -103,7 +103,9 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     if not scenario.operators:
         text = text_with_administrator(text, scenario)
-        scenario = parse(text, f"{world} with the fleet's administrator", folder=beside, purpose=purpose_of(path, True))
+        scenario = with_administrator(scenario)
+        # signed orders take room in frames and in the log, so the checks apply again
+        parse(text, f"{world} with the fleet's administrator", folder=beside, purpose=purpose_of(path, moves=True))
     navigation_notes = _checked_navigation(scenario, robots, how)
     _writable(out)
     before, notes = read_record(out), [*deployment_warnings(scenario), *limit_warnings(scenario)]

@@ -13,12 +13,13 @@ import pytest
 from swarm_consensus.cli import main
 from swarm_consensus.cli.station import station_world, take_fleet_defaults
 from swarm_consensus.errors import InputError
-from swarm_consensus.ground_station.fleet.check import check
+from swarm_consensus.ground_station.fleet.check import _members, check
 from swarm_consensus.ground_station.fleet.site_update import FleetUpdate
 from swarm_consensus.ros.robot.robot_parameters import check_parameters, load_agent
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.stored import _warn_once
 from swarm_consensus.systems.operators.station import desk
 
 WORLD = """\
@@ -81,13 +82,17 @@ def test_only_the_key_armed_starts_a_real_robot_and_make_says_so(capsys: pytest.
     assert "as soon as they are switched on" in capsys.readouterr().out
 
 
-def test_a_stored_fleet_starts_as_it_did() -> None:
+def test_a_stored_fleet_starts_as_it_did_and_says_where_a_new_one_is_safer(caplog: pytest.LogCaptureFixture) -> None:
     shutil.copytree(Path(__file__).with_name("stored") / "version_1", "old")
     for key in Path("old").glob("*/keys/*.key"):
         key.chmod(0o600)
     config = node_config("rover_1", "old")
     assert config.armed
     assert not config.trust.people
+    for cached in (_members, _warn_once):  # each warns once in a process
+        cached.cache_clear()
+    assert not any(check(Path("old"), 0).values())
+    assert all(risk in caplog.text for risk in ("as soon as they are switched on", "nobody can halt", "without a key"))
 
 
 def test_without_a_fleet_in_the_folder_a_command_asks_for_the_world() -> None:
