@@ -125,6 +125,7 @@ def battery_above(start: Start, px4: bool = False, lower_moves: bool = False) ->
     top, vehicle = (12, {"like": "px4_quad"}) if px4 else (7, {})
     starts = [(12, 0, 4), (0, 0, top)] if lower_moves else [(0, 0, 3), (6, 0, top)]
     world = site([*starts, (0, -14, 4)], [(0, 0, starts[0][2]), (0, 0, top), (0, -14, 4)], **vehicle) | HIGH
+    world["control"] = world.get("control", {}) | {"stacked_flight": True}
     field = airborne(start(Px4, world) if px4 else start(ArduCopter, world, [{"BATT_LOW_TIMER": 1}] * 3))
     lower, upper, _ = field.programs
     field.run(25, lambda: math.dist(lower.position[:2], upper.position[:2]) < 0.3)

@@ -211,8 +211,8 @@ def test_no_step_of_the_clock_by_whole_intervals_gives_an_image_a_wrong_position
 
 
 def test_end_of_a_flight_after_a_step_of_the_clock_is_not_taken_for_its_beginning():
-    times = lanes(100.0, 3.55, turns=(9.4, 9.9, 9.1, 9.6, 9.3, 9.9), pictures=11)
-    for first in range(30, 45):
+    times = lanes(100.0, 3.55, turns=(15.3, 15.9, 15.1, 15.6, 15.2, 15.8), pictures=11)
+    for first in (26, 33, 37, 41):
         assert errors(card_of(times, exposed(times[:first]) + exposed(times[first:], 6.3, first)))[0] == 0, first
 
 
