@@ -43,13 +43,26 @@ def may_rejoin(disk: Disk, asked: bool) -> bool:
     return False
 
 
+def has_started_armed(disk: Disk) -> bool:
+    """Return whether the robot has passed its start checks since its last power-on, and was armed from the start."""
+    return disk.load(UNCHECKED) == b"" and _load(disk).disarmed_at is None
+
+
+def _load(disk: Disk) -> LocalRecord:
+    data = disk.load(FILE)
+    try:
+        return LocalRecord() if data is None else msgspec.json.decode(data, type=LocalRecord)
+    except UNREADABLE:
+        return LocalRecord(halted_at=2**53, disarmed_at=2**53, flown=True)  # a corrupt file may have contained a stop
+
+
 class LocalOrders:
     """Applies local orders to a robot's `ActiveOrders`, and stores them on its disk."""
 
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
         self._active_orders = active_orders
         self._disk = disk
-        stored = self._load()
+        stored = _load(disk)
         rejoins = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
         stops = LocalRecord(stored.halted_at, landed_at=stored.landed_at)
         if stored.armed is False:
@@ -167,13 +180,6 @@ class LocalOrders:
             self._unchecked = False
             with suppress(StorageError):
                 self._disk.save(UNCHECKED, b"")
-
-    def _load(self) -> LocalRecord:
-        data = self._disk.load(FILE)
-        try:
-            return LocalRecord() if data is None else msgspec.json.decode(data, type=LocalRecord)
-        except UNREADABLE:
-            return LocalRecord(halted_at=2**53, flown=True)  # a corrupt file may have contained a halt
 
     def _save(self) -> None:
         with suppress(StorageError):  # the order is obeyed anyway; preflight reports disk failures

@@ -26,7 +26,7 @@ from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Sealing, Secrets, Trust
-from swarm_consensus.robot.sortie.local_orders import may_rejoin
+from swarm_consensus.robot.sortie.local_orders import has_started_armed, may_rejoin
 from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.assumed_brakes import on_hardware
@@ -272,7 +272,7 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
         config = replace(config, trust=trust, additions=additions)
     config = replace(config, room=room_in(params.mtu))
     if params.is_real:
-        config = replace(config, armed=scenario.armed is True)  # only a simulation starts without being told to
+        config = replace(config, armed=_starts_armed(scenario, params.rejoin, FolderDisk(folder / params.robot)))
         config = on_hardware(config, scenario, robots, folder_version(params.scenario))
     storage = None
     if config.founders is not None:
@@ -289,6 +289,13 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
     log = None if storage is None else QueuedLog(storage, queue)
     secrets = None if secrets is None else replace(secrets, shelf=QueuedMarks(secrets.shelf, marks))
     return make(config, log, secrets, QueuedDisk(disk, queue, marks))
+
+
+def _starts_armed(scenario: Scenario, rejoin: bool, disk: FolderDisk) -> bool:
+    """Return whether a real robot may move without an order. A restart continues the mission as it was begun."""
+    if scenario.armed is None:
+        return rejoin and has_started_armed(disk)
+    return scenario.armed
 
 
 def radio_emulator(scenario: Scenario, robot: int) -> RadioEmulator:

@@ -13,8 +13,8 @@ a power-on forgets a local disarm:
   guarantee: S10
 a real robot starts armed:
   file: ros/robot/robot_parameters.py
-  old: armed=scenario.armed is True
-  new: armed=config.armed
+  old: return rejoin and has_started_armed(disk)
+  new: return True
   origin: docs/specification/trust.md
   guarantee: S10
 a direct order needs no valid signature:

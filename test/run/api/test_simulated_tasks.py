@@ -197,7 +197,7 @@ def test_scripted_orders_show_in_the_list_the_journal_and_the_log(
         (WORLD, "add missing.yaml", "no such file"),
         (WORLD, "cancel x --robot z", "--robot is 'z'"),
         (WORLD, "cancel x --operator ada", "has no section operators"),
-        (SIGNED, "add --name x --stop -1,0", "takes only signed orders: add --operator NAME"),
+        (SIGNED, "add --name x --stop -1,0", "has no private key of an administrator: add --operator NAME"),
         (WORLD | {"mission": {"behaviour": "rendezvous"}}, "cancel x", "takes no tasks"),
         (
             SIGNED | {"commands": [{"at_s": 1, "operator": "ada", "order": "task", "task": "y", "heard_by": ["a"]}]},
