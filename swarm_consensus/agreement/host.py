@@ -60,7 +60,7 @@ class LogHost:
     """
 
     named_node = NamedNode
-    named_replica = NamedReplica
+    named_replica: type[NamedReplica] = NamedReplica
 
     def __init__(
         self,

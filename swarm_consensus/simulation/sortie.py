@@ -216,7 +216,8 @@ class SortieDrones:
                 continue
             measured[row] = (*seen.position, *seen.orientation, *seen.velocity, *seen.rates)
             if tick_input.odometry is None:  # otherwise it is a view of that row already
-                tick_input.odometry = Odometry(tick, *np.split(measured[row], (3, 7, 10)))
+                position, orientation, velocity, rates = np.split(measured[row], (3, 7, 10))
+                tick_input.odometry = Odometry(tick, position, orientation, velocity, rates)
 
     def steer(self, tick: int, responses: Sequence[TickOutput | None], commands: Array) -> Array:
         """Return the commands, (n, 4), with each autopilot's output in place of its robot's command."""

@@ -144,8 +144,8 @@ def _write_folders(
     wanted[out / GROUND / RECORD] = WholeFile(encoded(record), _SECRET)
     outdated = [path for folder in contents for path in outdated_copies(out / folder, copies)]
     try:
-        for folder in dict.fromkeys(path.parent for path in wanted):
-            folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        for parent in dict.fromkeys(path.parent for path in wanted):
+            parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         write_together(wanted)
     except OSError as error:
         raise InputError([f"{error.filename}: cannot be written: {error.strerror}; repeat the command"]) from None

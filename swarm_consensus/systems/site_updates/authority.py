@@ -10,6 +10,11 @@ from swarm_consensus.systems.site_updates.content import LARGEST
 from swarm_consensus.systems.site_updates.versions import ANYBODY, succession_of, swarm_mark
 
 
+def is_by_fleet_key(trust: Trust | None, manifest: Manifest) -> bool:
+    """Return whether the fleet key has signed an update."""
+    return trust is not None and trust.seal != "none" and not unauthorised(trust, None, manifest)
+
+
 def unauthorised(trust: Trust | None, roles: Roles | None, manifest: Manifest) -> str:
     """Return why robots do not take an update, by its manifest alone; '' if they do."""
     if manifest.size > LARGEST:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final
 
 from msgspec import Raw
@@ -20,7 +21,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.fleet_log import dismissed
-from swarm_consensus.systems.site_updates.authority import unauthorised
+from swarm_consensus.systems.site_updates.authority import is_by_fleet_key, unauthorised
 from swarm_consensus.systems.site_updates.client import SiteClient
 from swarm_consensus.systems.site_updates.exchange import STATION, TOPIC, SiteExchange
 from swarm_consensus.systems.site_updates.excuses import excusable, may_be_parked
@@ -63,6 +64,7 @@ class SiteUpdatesComponent(SystemComponent):
         self._log = log
         self._commands = None if operators is None else operators.desk.machine
         self.machine = log.machines[SITE] = SiteMachine(self._unauthorised, self._write_journal)
+        self.machine.is_by_fleet_key = partial(is_by_fleet_key, config.trust)
         self._zones = zone_machine(log, config.zones)
         log.machines.setdefault(PERMITS, Semaphores({}, stated=True))  # other folders may have the first dock
         self._library = SiteLibrary(world, config)

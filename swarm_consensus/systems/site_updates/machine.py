@@ -112,6 +112,8 @@ class SiteMachine:
         self, unauthorised: Callable[[Manifest], str], on_update: Callable[[int, AnnounceSite], None] = lambda *_: None
     ) -> None:
         self.unauthorised = unauthorised
+        # Robots with operators propose no such update, but their log may be older than their operators.
+        self.is_by_fleet_key: Callable[[Manifest], bool] = lambda _: False
         self._on_update = on_update
         self.state = SiteState()
 
@@ -145,7 +147,8 @@ class SiteMachine:
 
     def _announce(self, index: int, announced: AnnounceSite) -> str:
         state = self.state
-        why = "the log has recorded no site yet" if state.current is None else self.objection(announced.manifest)
+        check = self._out_of_turn if self.is_by_fleet_key(announced.manifest) else self.objection
+        why = "the log has recorded no site yet" if state.current is None else check(announced.manifest)
         if not why:
             if announced.forgets:
                 state.known = (*state.known, digest_of(announced.manifest))[-_KNOWN_TO_0_6:]

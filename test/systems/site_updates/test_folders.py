@@ -10,6 +10,7 @@ from two_halls import until
 from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.systems.site_updates import machine
+from swarm_consensus.systems.site_updates.component import SiteUpdatesComponent
 from swarm_consensus.systems.site_updates.machine import AdoptSite, AnnounceSite, ProposeFolder, SiteMachine
 from swarm_consensus.systems.site_updates.versions import Succession, digest_of, signed_version
 
@@ -118,3 +119,15 @@ def test_one_folder_that_is_left_as_the_quorum_changes_nothing():
     until(sim, sim.state.time + 5.0)
     assert versions(sim) == [2, None, None]
     assert sim._loop.agents[0].config.places["packing"].position[1] == 2
+
+
+@pytest.mark.slow
+def test_an_update_by_the_fleet_key_stays_in_force_when_the_fleet_gains_an_administrator() -> None:
+    world = depot(security={"seal": "group"})
+    moved = world | {"places": [SHELF, PACKING | {"at_m": [5, -3]}]}
+    with started(world) as sim:
+        settle(sim, update := sim.update_site(moved))
+        restart_with_folder(sim, range(3), world | {"operators": [{"name": "admin", "role": "administrator"}]})
+        components = [agent.part(SiteUpdatesComponent) for agent in sim._loop.agents]
+        until(sim, lambda _: all(each._following.has_read_log for each in components))
+        assert [each.machine.state.current.number for each in components] == [update.version] * 3
