@@ -22,6 +22,7 @@ from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.environment import UNICAST, profile_variable
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.foreign_subscribers import VARIABLE
+from swarm_consensus.ros.sim.composed import Composed
 from swarm_consensus.ros.sim.simulated_robot import simulated_node
 
 BASE = """
@@ -63,7 +64,10 @@ def test_a_simulated_robot_ends_when_a_driver_appears(ros: int, monkeypatch: pyt
 
 
 @pytest.mark.slow
-def test_a_run_does_not_start_beside_a_driver(domain: int, tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+def test_a_run_does_not_start_beside_a_driver(
+    domain: int, tmp_path: Path, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Composed, "start", lambda *_, **__: pytest.fail("a robot has started"))
     usual = os.environ | {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST", profile_variable(): str(UNICAST)}
     command = [sys.executable, "-c", BASE]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=usual) as base:
