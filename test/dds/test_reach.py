@@ -67,7 +67,7 @@ def seen_by_a_stranger(fleet: WiredFleet) -> dict[str, object]:
 @pytest.mark.release_after(1)
 @pytest.mark.parametrize("link", ["dds", "udp"])
 def test_a_robot_drives_its_base_and_a_static_peer_reaches_none_of_its_nodes(wire: Wire, link: str) -> None:
-    fleet = wire(f"link:={link}", armed=True)
+    fleet = wire(f"link:={link}")
     start_usual_base(fleet)
     fleet.launch("r0", "deadman", ["-m", "swarm_consensus.ros.drivers.deadman", "--ros-args", "-r", "__ns:=/r0"])
     fleet.start_node("r0", fleet.arguments)
@@ -78,7 +78,7 @@ def test_a_robot_drives_its_base_and_a_static_peer_reaches_none_of_its_nodes(wir
 
 @pytest.mark.release
 def test_with_a_shared_graph_a_stranger_cannot_resume_a_robot(wire: Wire) -> None:
-    fleet = wire("on_board:=false")
+    fleet = wire("on_board:=false", armed=False)
     start_usual_base(fleet)
     fleet.start_node("r0", fleet.arguments)
     fleet.says("r0", "not armed")
@@ -88,7 +88,7 @@ def test_with_a_shared_graph_a_stranger_cannot_resume_a_robot(wire: Wire) -> Non
 @pytest.mark.release
 @pytest.mark.parametrize("first", ["base", "node"])
 def test_the_node_finds_its_base_if_only_one_of_them_started_before_the_network(wire: Wire, first: str) -> None:
-    fleet = wire(armed=True)
+    fleet = wire()
     starts = {"base": lambda: start_usual_base(fleet), "node": lambda: fleet.start_node("r0", ())}
     fleet.lab.address("r0", None)
     starts.pop(first)()
@@ -102,7 +102,7 @@ def test_the_node_finds_its_base_if_only_one_of_them_started_before_the_network(
 @pytest.mark.release
 @pytest.mark.parametrize("link", ["dds", "udp"])
 def test_the_desk_reads_the_log_and_the_journal_of_a_robot_on_board(wire: Wire, link: str) -> None:
-    fleet = wire(f"link:={link}")
+    fleet = wire(f"link:={link}", armed=False)
     fleet.start("r0")
     fleet.says("r0", "not armed")
     for order in ("halt", "resume") * 4:  # more than one page of the radio

@@ -57,6 +57,7 @@ def world(count: int, rate: int) -> dict[str, Any]:
         "operators": [{"name": "ada", "role": "administrator"}],
         "security": {"seal": "identity"},
         "agreement": {},
+        "armed": True,
         "mission": {"behaviour": "go_to", "goals_m": {name: [390, y] for name, y in places.items()}},
         "duration_s": 600,
     }
