@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
@@ -23,7 +23,7 @@ from swarm_consensus.ros.participant_guard import hidden_node
 from swarm_consensus.ros.ports import own_listeners
 from swarm_consensus.ros.reach import GraphReach, reach_of
 
-_VARIABLES = {
+_VARIABLES: dict[GraphReach, Callable[[], dict[str, str]]] = {
     GraphReach.SIMULATION: simulation_variables,
     GraphReach.ON_BOARD: on_board_variables,
     GraphReach.UNANNOUNCED: unannounced_variables,
