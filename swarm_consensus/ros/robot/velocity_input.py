@@ -15,6 +15,7 @@ from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.drivers import deadman
+from swarm_consensus.ros.drivers.deadman import STAMPED, TYPES
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import commands
 from swarm_consensus.ros.robot.frames import BODIES, RobotFrames
@@ -67,7 +68,7 @@ class VelocityInput:
         """Subscribe with the publishers' message type, and warn of publishers that are unheard or bypass the filter."""
         node = self._node
         offered = {each.topic_type for each in node.get_publishers_info_by_topic(self._topic)}
-        usable = {commands.STAMPED[kind] for kind in offered if kind in commands.STAMPED}
+        usable = {STAMPED[kind] for kind in offered if kind in STAMPED}
         switches = usable == {not self._stamped}
         self._stamped ^= switches
         if self._subscription is None:
@@ -76,14 +77,14 @@ class VelocityInput:
             node.destroy_subscription(self._subscription)
             self._subscription = None
         for kind in offered:
-            if commands.STAMPED.get(kind) != self._stamped:
-                own = commands.TYPES[self._stamped].__name__
+            if STAMPED.get(kind) != self._stamped:
+                own = TYPES[self._stamped].__name__
                 self._warn(f"ignores {kind} on {self._topic}: all its publishers must use {own}")
         for name in other_publishers(node, self._output):
             self._warn(f"{name} publishes on {self._output} and bypasses the safety filter: remap it to {self._topic}")
 
     def _subscribe(self) -> None:
-        kind = commands.TYPES[self._stamped]
+        kind = TYPES[self._stamped]
         try:  # best effort, which matches reliable publishers too
             self._subscription = self._node.create_subscription(kind, self.name, self._on_message, CLOCK.control)
         except RuntimeError:  # Fast DDS: another node of this process uses the topic with the other type
