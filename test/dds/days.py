@@ -41,8 +41,8 @@ POLL_S = 0.1
 
 
 def documented(start: str, robot: str = "") -> str:
-    """Return the manual's command that starts with a prefix, for another robot."""
-    (line,) = re.findall(rf"^({re.escape(start)}.*?) *(?:#.*)?$", PAGE, re.M)
+    """Return the manual's first command that starts with a prefix, for another robot."""
+    line, *_ = re.findall(rf"^({re.escape(start)}.*?) *(?:#.*)?$", PAGE, re.M)
     return re.sub(r"rover_\d", robot, line)
 
 

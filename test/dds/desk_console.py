@@ -21,7 +21,8 @@ class DeskConsole:
     def __init__(self, days: Days, options: str = "") -> None:
         self._days, log = days, days.site.log(NAME)
         log.unlink(missing_ok=True)
-        days.site.start(DESK, f"cd fleet/ground-station && exec {documented('swarm console')} {options}", NAME)
+        console = documented("swarm console").replace("admin", "ada")
+        days.site.start(DESK, f"cd fleet/ground-station && exec {console} {options}", NAME)
         days.until("the console does not start", lambda: "log in with" in log.read_text())
         self.seen: dict[str, Any] = {}
         code = re.findall(r"log in with (\S+)", log.read_text())[0]

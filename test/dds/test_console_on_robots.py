@@ -10,7 +10,7 @@ import pytest
 
 pytest.importorskip("aiohttp")
 
-from dds.days import Days, documented, fleet_of
+from dds.days import Days, fleet_of
 from dds.desk_console import DeskConsole
 from dds.lab import LabError
 
@@ -49,9 +49,9 @@ def test_console_shows_preflight_and_anothers_fence_and_changes_the_fleet(days: 
         "the missing driver is not shown", lambda: {"odometry", "commands"} <= {*(failures(console, second) or ())}
     )
     days.power(second, 0.0, 2.5)
+    days.arm(days.founders)
     corners = " ".join(f"{x},{y}" for x, y in FENCE)
-    order = documented("swarm command").replace("halt --operator ada", "--operator bob --wait 120")
-    days.desk(f"cd fleet/ground-station && {order} -- fence {corners}")
+    days.desk(f"swarm command --operator bob --wait 120 -- fence {corners}")
     days.until("the repair is not shown", lambda: failures(console, second) == [])
     days.until("no link quality", lambda: console.row(second)["link"]["neighbours"])
     console.close()

@@ -35,6 +35,7 @@ def test_robot_beyond_one_hop_passes_preflight_is_shown_and_takes_an_order(days:
     days.power(near, 0.0, 0.0)
     days.power(far, 0.0, 2.5)
     days.start(days.founders)
+    days.arm(days.founders)
     days.move(days.founders)
     page = days.desk(f"{documented('swarm preflight')} --wait {PATIENCE_S}")
     assert "2 of 2 directed links up" in page

@@ -164,6 +164,7 @@ a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_
 a robot moves unheard for ever: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
 a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a robot off the floor moves: test/safety/test_teammate_rule.py::test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none
+a robot on board answers a static peer: test/dds/test_reach.py::test_a_robot_drives_its_base_and_a_static_peer_reaches_none_of_its_nodes[dds]
 a robot pairs inside the separation: test/worlds/test_dead_spots.py::test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair
 a robot pairs without a promise: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
 a robot proposes orders that are already committed: test/ground_station/gateway/test_swarm_client.py::test_a_follower_keeps_working_during_a_stream_of_orders
@@ -182,6 +183,7 @@ a robot with holes vouches for names: test/systems/tasks/board/test_history.py::
 a robot without a link stays where it is: test/worlds/test_known_contacts.py::test_link_that_was_taut_before_an_outage_forms_again[0]
 a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
+a robot's ROS graph reaches the network by default: test/ros/test_confinement.py::test_a_node_stays_on_board_unless_its_parameters_or_its_stored_folder_say_otherwise[given0-GraphReach.ON_BOARD-GraphReach.NETWORK]
 a rover drives along a wall while its error grows: test/robot/test_reported_error.py::test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover may stray a little farther off the floor in every tick: test/safety/test_tolerances.py::test_slow_commands_take_a_rover_off_the_floor_of_its_teammates_only_once
@@ -194,6 +196,9 @@ a scanner shows a robot of any height: test/worlds/test_true_bodies.py::test_a_r
 a silent computer may be in a parking area: test/systems/shared_log/test_computers.py::test_a_silent_computer_closes_no_parking_area
 a silent holder is where it was last heard: test/systems/zones/test_capacity.py::test_a_holder_that_falls_silent_on_its_way_in_keeps_its_place
 a silent robot counts as stationary at once: test/safety/test_motion_lease.py::test_a_lost_robot_counts_as_stationary_only_if_a_quorum_reports_it_silent[False]
+a simulated robot commands a driver that starts later: test/ros/sim/test_foreign_subscribers.py::test_a_simulated_robot_ends_when_a_driver_appears
+a simulation keeps the user's peers: test/run/test_environment.py::test_a_simulation_keeps_only_the_users_domain
+a simulation starts beside a driver: test/ros/sim/test_foreign_subscribers.py::test_a_run_does_not_start_beside_a_driver
 a skipped order halts no robot: test/robot/test_internal_errors.py::test_a_skipped_order_halts_the_robots_until_an_operator_resumes_them
 a slow snapshot causes an election: test/agreement/test_pipeline.py::test_stall_of_all_members_causes_no_election
 a speed limit allows for no braking: test/systems/zones/test_speed_limits.py::test_no_commands_and_no_failure_of_the_node_make_a_vehicle_too_fast[seeds0]

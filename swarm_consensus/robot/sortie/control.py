@@ -37,7 +37,6 @@ from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array
 
 _CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
-_NO_CHARGE_S: Final = 10.0  # without a state of charge, after which a drone that has had one returns
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
 _HALTED: Final = Hold(Reason.HALTED, "halted")
 _ORDERS_UNKNOWN: Final = Hold(Reason.ORDERS_UNKNOWN, "waiting for the log to confirm the orders in force")
@@ -84,7 +83,6 @@ class SortieControl:
         self._landing: Landing | None = None
         self._climbing = 0  # ticks for which the robot has been climbing
         self._no_clearance: Hold | None = None
-        self._without_charge = -1  # ticks since the last state of charge; -1: there has been none
         self.halted: Hold | None = None
         self.stops = False  # command zero velocity instead of tracking the setpoint
         self.is_forced = False  # the robot may move although it is cut off, because it must land
@@ -231,21 +229,13 @@ class SortieControl:
     def _watch_faults(self, charge: float | None, cut_off: bool) -> None:
         """Check the battery, and advance the timers of the faults that force a landing if they last."""
         inputs, reserve = self._inputs, self._config.battery_reserve
-        if charge is not None and reserve:
-            self._without_charge = 0
-        elif self._without_charge >= 0:
-            self._without_charge += 1
+        self.faults.note_charge(charge is not None)
         inputs.drained = charge is not None and reserve is not None and charge <= reserve
         self.faults.note_contact(cut_off, charge is not None and not inputs.drained)
         is_cut_off = (cut_off and not self.faults.awaits_grounded) or self._active_orders.uncertain
         is_free = not cut_off and self.vehicle.state is LifeState.IN_SWARM and self.halted is None
         is_low = is_free and self._is_below_floor(self._shield.setpoint[2])
         self.faults.update(is_cut_off, self.vehicle.state is LifeState.FAILSAFE, is_low)
-
-    @property
-    def _has_lost_charge(self) -> bool:
-        """Whether the battery has stopped reporting, so that the drone cannot tell when to return."""
-        return self._without_charge > _NO_CHARGE_S * self._config.rate
 
     def _is_below_floor(self, altitude: float) -> bool:
         """Return whether an altitude, m, is too near the terrain for the drone to move horizontally from its place."""
@@ -332,7 +322,7 @@ class SortieControl:
         if context.tick % self._config.rate == 0 or inputs.blocked is not self._no_clearance:
             self._no_clearance = self._clearance(context)
         inputs.blocked = unsafe or self._no_clearance
-        if inputs.unfit is None and self._has_lost_charge:
+        if inputs.unfit is None and self.faults.has_lost_charge:
             inputs.unfit = Hold(Reason.LOW_BATTERY, "its charge is unknown: check the battery's monitor")
         if inputs.unfit is None and reserve is not None and charge is not None and charge < self._endurance.for_takeoff:
             text = f"battery at {100 * charge:.0f} %, must be {100 * self._endurance.for_takeoff:.0f} % for a take-off"
@@ -364,7 +354,7 @@ class SortieControl:
             self._endurance.is_exposed = self.faults.expects_battery_change and not self._shield.territories.holds
             self._endurance.delay = TRAFFIC_PATIENCE_S * self._site.passes_lost(context.neighbours, (x, y))
             self._endurance.update(tick * config.period, charge, here, (x, y, self._pad.cruise), way, tilt)
-        self._endurance.must_return = self._endurance.must_return or self._has_lost_charge
+        self._endurance.must_return = self._endurance.must_return or self.faults.has_lost_charge
         returns = self._endurance.must_return or self._active_orders.is_finished or self.is_left_behind
         inputs.forced = Descent.HOME if returns else Descent.NONE
         must_land = inputs.unfit is not None and inputs.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
@@ -407,7 +397,7 @@ class SortieControl:
         elif self.is_left_behind and not self._endurance.must_return:
             self.cause = Hold(Reason.NO_QUORUM, f"{what}: the majority has left")
         else:
-            why = "its charge is unknown" if self._has_lost_charge else "low battery"
+            why = "its charge is unknown" if self.faults.has_lost_charge else "low battery"
             self.cause = self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: {why}")
         pad = self._pad
         lowest = pad.cruise if self._config.vehicle.trails and not self._config.anywhere else math.inf

@@ -11,6 +11,7 @@ from swarm_consensus.robot.failures import InternalErrors
 from swarm_consensus.safety.reasons import Hold, Reason
 
 _FAILSAFE_S: Final = 30.0  # for which a drone that does not follow commands may hover before its landing begins
+_NO_CHARGE_S: Final = 10.0  # without a state of charge, after which a drone that has had one returns
 
 
 class FaultTimers:
@@ -24,6 +25,7 @@ class FaultTimers:
         self._error_ticks = 0
         self._failsafe_ticks = 0
         self._low_ticks = 0
+        self._no_charge_ticks = -1  # since the last state of charge; -1: there has been none
         self.cut_off_ticks = 0
         self.disk_fault: Hold | None = None
         self.expects_battery_change = False  # at the last contact, its quorum depended on drones on the ground
@@ -33,6 +35,18 @@ class FaultTimers:
         """Decide whether a drone waits for those on the ground. In stacked flight, the lower drone must land first."""
         may_hover = has_charge and self._config.battery_reserve is not None and not self._config.stacked
         self.awaits_grounded = is_cut_off and self.expects_battery_change and may_hover
+
+    def note_charge(self, is_known: bool) -> None:
+        """Time the silence of a battery on whose charge the drone relies."""
+        if is_known and self._config.battery_reserve:
+            self._no_charge_ticks = 0
+        elif self._no_charge_ticks >= 0:
+            self._no_charge_ticks += 1
+
+    @property
+    def has_lost_charge(self) -> bool:
+        """Whether the battery has stopped reporting, so that the drone cannot tell when to return."""
+        return self._no_charge_ticks > _NO_CHARGE_S * self._config.rate
 
     def update(self, is_cut_off: bool, is_in_failsafe: bool, is_below_floor: bool) -> None:
         """A drone that `is_below_floor` may only climb, which a neighbour can prevent for good."""

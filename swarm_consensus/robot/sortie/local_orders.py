@@ -43,17 +43,12 @@ def may_rejoin(disk: Disk, asked: bool) -> bool:
     return False
 
 
-def has_started_armed(disk: Disk) -> bool:
-    """Return whether the robot has passed its start checks since its last power-on, and was armed from the start."""
-    return disk.load(UNCHECKED) == b"" and _load(disk).disarmed_at is None
-
-
 def _load(disk: Disk) -> LocalRecord:
     data = disk.load(FILE)
     try:
         return LocalRecord() if data is None else msgspec.json.decode(data, type=LocalRecord)
     except UNREADABLE:
-        return LocalRecord(halted_at=2**53, disarmed_at=2**53, flown=True)  # a corrupt file may have contained a stop
+        return LocalRecord(halted_at=2**53, flown=True)  # a corrupt file may have contained a halt
 
 
 class LocalOrders:

@@ -92,6 +92,7 @@ from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.confinement import node_session
 from swarm_consensus.ros.conversions import status_to_ros
+from swarm_consensus.ros.early_parameters import early_parameters
 from swarm_consensus.ros.environment import frames_leave, multicast_warning, robot_environment, shared_memory_warning
 from swarm_consensus.ros.executor import EventLoop, run_main
 from swarm_consensus.ros.guarded_node import GuardedNode
@@ -698,6 +699,7 @@ def run(arguments: list[str]) -> None:
     """Run one robot's node until a signal arrives."""
     with robot_environment(), node_session(arguments, PARAMETERS, "robot") as (given, namespace):
         params = check_parameters(with_link_default(given), namespace)
+        params = replace(params, use_sim_time=early_parameters(arguments, "robot").get("use_sim_time") is True)
         with single_instance(params.robot):
             _serve(with_start_checks(params), given)  # increments the epoch
 

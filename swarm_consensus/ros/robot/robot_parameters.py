@@ -26,7 +26,7 @@ from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Sealing, Secrets, Trust
-from swarm_consensus.robot.sortie.local_orders import has_started_armed, may_rejoin
+from swarm_consensus.robot.sortie.local_orders import may_rejoin
 from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.assumed_brakes import on_hardware
@@ -73,6 +73,7 @@ class RobotParameters:
     nav2_namespace: str = field(default="", kw_only=True)
     use_covariance: bool = field(default=True, kw_only=True)
     network: LinkSettings = LinkSettings()  # the parameters link, peers, interface and on_board
+    use_sim_time: bool = field(default=False, kw_only=True)  # the parameter that every ROS node has
     disk: int = 0  # no ROS parameter: added to the disk ID of a simulated robot whose computer was replaced
 
     @property
@@ -272,7 +273,7 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
         config = replace(config, trust=trust, additions=additions)
     config = replace(config, room=room_in(params.mtu))
     if params.is_real:
-        config = replace(config, armed=_starts_armed(scenario, params.rejoin, FolderDisk(folder / params.robot)))
+        config = replace(config, armed=_starts_armed(params, scenario))
         config = on_hardware(config, scenario, robots, folder_version(params.scenario))
     storage = None
     if config.founders is not None:
@@ -291,10 +292,13 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
     return make(config, log, secrets, QueuedDisk(disk, queue, marks))
 
 
-def _starts_armed(scenario: Scenario, rejoin: bool, disk: FolderDisk) -> bool:
-    """Return whether a real robot may move without an order. A restart continues the mission as it was begun."""
+def _starts_armed(params: RobotParameters, scenario: Scenario) -> bool:
+    """Return whether the robot may move without an order. By default only one in a simulator's time may.
+
+    A fleet folder starts as on its robot, also in a simulator.
+    """
     if scenario.armed is None:
-        return rejoin and has_started_armed(disk)
+        return params.use_sim_time and folder_version(params.scenario) is None
     return scenario.armed
 
 

@@ -15,8 +15,7 @@ from swarm_consensus.cli.station import station_world, take_fleet_defaults
 from swarm_consensus.errors import InputError
 from swarm_consensus.ground_station.fleet.check import _members, check
 from swarm_consensus.ground_station.fleet.site_update import FleetUpdate
-from swarm_consensus.robot.messages import TickInput
-from swarm_consensus.ros.robot.robot_parameters import check_parameters, load_agent, with_start_checks
+from swarm_consensus.ros.robot.robot_parameters import RobotParameters, check_parameters, load_agent
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import load
@@ -83,22 +82,17 @@ def test_only_the_key_armed_starts_a_real_robot_and_make_says_so(capsys: pytest.
     assert "as soon as they are switched on" in capsys.readouterr().out
 
 
-def test_a_restart_continues_as_the_last_power_on_began() -> None:
-    def run(rejoin: bool) -> bool:
-        """Let a node tick once and pass its start checks; return whether it has started armed."""
-        given = {"scenario": "fleet/a/world.yaml", "keys": "fleet/a/keys", "rejoin": rejoin}
-        agent = load_agent(with_start_checks(check_parameters(given, "a")))
-        agent.tick(TickInput(100, None, ()))
-        agent.parts.sortie.orders.note_checked()
-        agent.close()
-        return agent.config.armed
-
+@pytest.mark.parametrize(
+    ("world", "use_sim_time", "is_armed"),
+    [("site.yaml", False, False), ("site.yaml", True, True), ("fleet/a/world.yaml", True, False)],
+)
+def test_in_simulated_time_only_a_node_outside_a_fleet_starts_by_itself(
+    world: str, use_sim_time: bool, is_armed: bool
+) -> None:
     make()
-    assert [run(rejoin) for rejoin in (True, False, True)] == [False, False, False]
-    make(WAITS + "armed: true\n")  # the storage of a release whose robots started by themselves
-    assert run(rejoin=False)
-    make()
-    assert [run(rejoin) for rejoin in (True, False, True)] == [True, False, False]
+    agent = load_agent(RobotParameters(Path(world), "a", keys=Path("fleet/a/keys"), use_sim_time=use_sim_time))
+    agent.close()
+    assert agent.config.armed == is_armed
 
 
 def test_a_stored_fleet_starts_as_it_did_and_says_where_a_new_one_is_safer(caplog: pytest.LogCaptureFixture) -> None:

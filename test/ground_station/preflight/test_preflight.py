@@ -111,6 +111,7 @@ def test_healthy_robot_passes() -> None:
         ({"place": (0.0, 0.9, 0.0)}, "odometry", "odometry reports 0.0, 0.9, but the world file has 0.0, 0.0"),
         ({"takers": ()}, "commands", "cmd_vel has no subscriber"),
         ({"takers": (TWIST + "Stamped",)}, "commands", "cmd_vel is a Twist, but the driver expects a TwistStamped"),
+        ({"rivals": ("/joystick",)}, "commands", "/joystick also commands the vehicle"),
         ({"charge": 0.1}, "battery", "at 10%"),
         ({"parameters": ("parameter GUID_TIMEOUT is 3, must be at most 0.2",)}, "vehicle", "GUID_TIMEOUT"),
         ({"air": ear(believed=False), "refused": {"forged": 60}}, "keys", "copy b.pub from b again"),
@@ -134,7 +135,6 @@ def test_each_fault_fails_exactly_its_own_check(changes: dict[str, Any], check: 
 @pytest.mark.parametrize(
     "changes",
     [
-        {"rivals": ("/joystick",)},
         {"takers": (TWIST, TWIST + "Stamped")},
         {"synchronised": False},
         {"store": 0.3},

@@ -13,7 +13,7 @@ a power-on forgets a local disarm:
   guarantee: S10
 a real robot starts armed:
   file: ros/robot/robot_parameters.py
-  old: return rejoin and has_started_armed(disk)
+  old: return params.use_sim_time and folder_version(params.scenario) is None
   new: return True
   origin: docs/specification/trust.md
   guarantee: S10

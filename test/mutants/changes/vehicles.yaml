@@ -21,6 +21,6 @@ a drone arms with an unknown charge:
   origin: docs/autopilots.md
 a drone flies on after its battery has fallen silent:
   file: robot/sortie/control.py
-  old: self._endurance.must_return or self._has_lost_charge
+  old: self._endurance.must_return or self.faults.has_lost_charge
   new: self._endurance.must_return
   origin: docs/flying.md

@@ -130,8 +130,8 @@ def test_robot_parameter_overrides_the_namespace() -> None:
 
 
 def test_every_field_has_a_parameter_type() -> None:
-    *own, network, disk = RobotParameters.__dataclass_fields__
-    assert (network, disk) == ("network", "disk")
+    *own, network, sim_time, disk = RobotParameters.__dataclass_fields__
+    assert (network, sim_time, disk) == ("network", "use_sim_time", "disk")
     assert [*PARAMETERS] == [*own, *LinkSettings.__dataclass_fields__]
 
 
