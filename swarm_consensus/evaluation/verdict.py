@@ -367,7 +367,10 @@ def _metrics(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, Any]:
 def table(verdict: Verdict) -> Table:
     """Return the verdict as a table for the terminal."""
     shown = Table("expectation", "bound", "measured", "", "where", title=escape(verdict.title))
-    for each in verdict.expectations:
+    expectations = list(verdict.expectations)
+    if not expectations and verdict.metrics.get("contacts") == 0:  # what the run was judged by all the same
+        expectations += at_most("contacts", 0, 0, "")
+    for each in expectations:
         colour = "green" if each.held else "yellow" if each.open or not each.measured else "bold red"
         mark = f"[{colour}]{each.mark(verdict.complete)}[/]"  # colour is not the only cue
         shown.add_row(escape(each.name), escape(each.bound), escape(each.value), mark, escape(each.detail))

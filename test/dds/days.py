@@ -158,11 +158,11 @@ class Days:
         self.remove(absent)
         before = {robot: self.place(robot) for robot in self._on_site}
         self.start(self._on_site)
+        self.arm(self.running)
         waits = re.compile(rf"waiting for {absent}\b(?!,| and)")
         self.until(f"not all wait for {absent}", lambda: all(waits.match(self.says(each)) for each in self.running))
         assert all(math.dist(self.place(robot), at) < STILL_M for robot, at in before.items())
         assert f"{absent} is away" in self.word("swarm fleet away", absent)
-        self.arm(self.running)
         self.move(self.running)
 
     def morning(self) -> None:

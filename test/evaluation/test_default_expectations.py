@@ -5,6 +5,7 @@ import pytest
 from small_world import small_world
 
 import swarm_consensus as sc
+from swarm_consensus.evaluation.verdict import table
 from swarm_consensus.motion.behaviour import PreferredVelocity, law
 
 BOUNDS = [[-4, -4], [4, 4]]
@@ -60,3 +61,8 @@ def test_users_law_must_end_in_its_own_slots_unless_it_assigns_them():
     assert failures(right, formation_error_m=0.2) == []
     assert failures(swapped, formation_error_m=0.2) == ["formation_error_m"]
     assert failures(swapped, formation_error_m=0.2, any_slots=True) == []
+
+
+def test_the_table_of_a_run_without_expectations_shows_its_contacts():
+    verdict = sc.Simulation(small_world(expect={}, duration_s=0.2)).run()
+    assert list(table(verdict).columns[0].cells) == ["contacts"]
