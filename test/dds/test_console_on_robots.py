@@ -49,7 +49,6 @@ def test_console_shows_preflight_and_anothers_fence_and_changes_the_fleet(days: 
         "the missing driver is not shown", lambda: {"odometry", "commands"} <= {*(failures(console, second) or ())}
     )
     days.power(second, 0.0, 2.5)
-    days.arm(days.founders)
     corners = " ".join(f"{x},{y}" for x, y in FENCE)
     days.desk(f"swarm command --operator bob --wait 120 -- fence {corners}")
     days.until("the repair is not shown", lambda: failures(console, second) == [])
