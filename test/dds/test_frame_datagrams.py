@@ -13,7 +13,15 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.network.frame import ROOM, SEAL
-from swarm_consensus.ros.environment import AIR, PROFILE, local_domain, middleware, profile_variable, sends_once
+from swarm_consensus.ros.environment import (
+    AIR,
+    PROFILE,
+    SIM_NETWORK,
+    local_domain,
+    middleware,
+    profile_variable,
+    sends_once,
+)
 
 LISTENERS, FRAMES = 3, 20
 PATIENCE_S = 60.0
@@ -65,6 +73,7 @@ def test_frame_is_one_datagram_for_all_subscribers(profile: Path, copies: int) -
         pytest.skip("only root may look at the packets of the loopback interface")
     reach = "LOCALHOST" if profile is AIR else "SYSTEM_DEFAULT"
     environment = {**os.environ, profile_variable(): str(profile), "ROS_AUTOMATIC_DISCOVERY_RANGE": reach}
+    environment[SIM_NETWORK] = "1"  # so that these variables apply; neither setting leaves this computer
     with wire, local_domain(environment) as domain:
         wire.settimeout(PATIENCE_S)
         wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 22)

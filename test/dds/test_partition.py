@@ -38,7 +38,11 @@ robots:
   - {name: dan, vehicle: rover, position_m: [1, 0]}
   - {name: eve, vehicle: rover, position_m: [2, 0]}
 mission: {behaviour: rendezvous}
-agreement: {voters: [ada, bob, cleo, dan, eve], election_s: 1.5, heartbeat_s: 0.4, jobs: [{name: report, every_s: 2}]}
+agreement:
+  voters: [ada, bob, cleo, dan, eve]
+  election_s: 1.5
+  heartbeat_s: 0.4
+  jobs: [{name: report, every_s: 2, missed: each}]
 duration_s: 60
 """
 UDP_ONLY = {  # shared memory would bypass the partition

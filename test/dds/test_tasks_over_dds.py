@@ -39,6 +39,11 @@ def swarm(site: Yard, words: str, status: int = 0) -> str:
     return output.read_text()
 
 
+def rulings(output: str) -> list[str]:
+    """Return the log's ruling on each request that the fleet's administrator has signed."""
+    return re.findall(r"^admin: (.*), entry \d+ of the log", output, re.MULTILINE)
+
+
 def described(count: int, **keys: object) -> dict[str, object]:
     found = world(count, scanner=False, mission={"behaviour": "tasks"}, **keys)
     found["control"]["rate_hz"] = 10
@@ -68,7 +73,7 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
         site.until(lambda: garbage.publish(b"\0\1\0\0\3\0\0\0\xff{\0\0") or replies)  # not UTF-8
         assert "must be one JSON object" in json.loads(replies[0].data)["reason"]
         said = swarm(site, f"add {tmp_path}/tasks.yaml --scenario world.yaml")
-        assert said == "submit parcel: accepted\nsubmit spare: accepted\n"
+        assert rulings(said) == ["task parcel: allowed", "task spare: allowed"]
         site.until(lambda: len(actions) >= 2)  # nobody answers yet
         site.stop(*site.names, number=signal.SIGKILL)
 
@@ -77,8 +82,9 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
         with (tmp_path / "executor.log").open("w") as log:
             site.processes["executor"] = subprocess.Popen([sys.executable, EXECUTOR, "rover_0"], stdout=log)
         site.until(lambda: '"done":1' in site.statuses["rover_1"].get("tasks", ""))
-        said = swarm(site, "cancel spare parcel --robot rover_1 --scenario world.yaml", 1)
-        assert said.startswith("cancel spare: accepted\ncancel parcel: refused: no open task")
+        said = swarm(site, "cancel spare parcel --scenario world.yaml", 1)
+        assert rulings(said) == ["cancel spare: allowed", "cancel parcel: denied"]
+        assert "no open task" in said
         rows = json.loads(swarm(site, "list rover_1 --live world.yaml --json"))
         site.stop(*site.names)
     assert [(row["name"], row["state"]) for row in rows] == [("spare", "cancelled"), ("parcel", "done")]
@@ -159,9 +165,9 @@ def test_three_nodes_dock_are_cancelled_in_mid_action_and_restart_with_a_load(tm
         site.until(lambda: reported("rover_2").get("done") == 1 and reported("rover_1").get("alarm"))
         assert [reported(name)["load"] for name in site.names] == ["", "for_rover_1", ""]
         assert {each["task"] for each in requests("rover_1")} == {"for_rover_1"}
-        assert swarm(site, "empty rover_1 --scenario world.yaml") == "empty rover_1: accepted\n"
+        assert rulings(swarm(site, "empty rover_1")) == ["empty: allowed"]
         site.until(lambda: reported("rover_1").get("task"))
-        assert swarm(site, "redirect next belt_rover_1 --scenario world.yaml") == "redirect next: accepted\n"
+        assert rulings(swarm(site, "redirect next belt_rover_1")) == ["redirect next: allowed"]
         site.until(lambda: reported("rover_1").get("done") == 2)
     assert [key.partition("/")[0] for key in {each["key"] for each in requests("rover_2")}] == ["for_rover_2"] * 2
     assert requests("rover_1")[-1]["place"] == "belt_rover_1"

@@ -43,6 +43,7 @@ bounds_m: [[-7, -5], [7, 5]]
 radio: {{range_m: 14}}
 robots: [{{name: rover_1, vehicle: {vehicle}, position_m: [-3, 0]}}]
 control: {{redundancy: 0}}
+armed: true
 mission: {{behaviour: patrol, points_m: [[4, 0], [-4, 0]]}}
 duration_s: 60
 """
