@@ -10,7 +10,7 @@ import pytest
 
 pytest.importorskip("aiohttp")
 
-from dds.days import Days, fleet_of
+from dds.days import WORLD, Days, fleet_of
 from dds.desk_console import DeskConsole
 from dds.lab import LabError
 
@@ -67,3 +67,28 @@ def test_console_shows_preflight_and_anothers_fence_and_changes_the_fleet(days: 
     days.until("the retirement is not shown", lambda: console.row(second)["gone"] == "retired")
     assert f"{second}: retired" in days.desk("swarm fleet check")
     console.close()
+
+
+@pytest.mark.release
+def test_console_arms_and_halts_a_fleet_without_a_log(days: Days, monkeypatch: pytest.MonkeyPatch) -> None:
+    def give(order: str) -> None:
+        console.send(order=[order])
+        days.until(f"{order} is not confirmed", lambda: (f"{order} for all robots", days.founders) in obeyed())
+
+    def obeyed() -> list[tuple[str, list[str]]]:
+        return [(each["words"], each["obeyed"]) for each in console.seen.get("orders", ())]
+
+    without_log = WORLD.replace("agreement: {{}}\n", "").replace(", {{name: bob, role: commander}}", "")
+    monkeypatch.setattr("dds.days.WORLD", without_log)
+    days.deploy()
+    for number, robot in enumerate(days.founders):
+        days.power(robot, 0.0, 2.5 * number)
+    days.start(days.founders)
+    console = DeskConsole(days)
+    days.until("the robots are not ready", lambda: all(failures(console, each) == [] for each in days.founders))
+    give("arm")
+    days.move(days.founders)
+    give("halt")
+    assert all("halted by ada" in days.says(robot) for robot in days.founders)
+    console.close()
+    assert "Traceback" not in days.site.told()

@@ -83,8 +83,8 @@ def test_a_delivery_survives_a_restart_of_all_nodes_and_replays(
             site.processes["executor"] = subprocess.Popen([sys.executable, EXECUTOR, "rover_0"], stdout=log)
         site.until(lambda: '"done":1' in site.statuses["rover_1"].get("tasks", ""))
         said = swarm(site, "cancel spare parcel --scenario world.yaml", 1)
-        assert rulings(said) == ["cancel spare: allowed", "cancel parcel: denied"]
-        assert "no open task" in said
+        assert rulings(said) == ["cancel spare: allowed"]
+        assert "task 'parcel' is done, so it cannot be cancelled" in said
         rows = json.loads(swarm(site, "list rover_1 --live world.yaml --json"))
         site.stop(*site.names)
     assert [(row["name"], row["state"]) for row in rows] == [("spare", "cancelled"), ("parcel", "done")]

@@ -322,8 +322,9 @@ def _files(folder: Path) -> tuple[Scenario, list[Path]]:
     scenario = load(folder / "world.yaml")
     files = [folder / FOLDER / f"{name}.sqlite" for name in roster_names(scenario)]
     files = [file for file in files if file.is_file()]
-    if not scenario.operators:
-        raise InputError([f"{folder}: this run has no journal, because its world file has no section operators"])
+    if not scenario.operators or scenario.agreement is None:
+        section = "agreement" if scenario.operators else "operators"
+        raise InputError([f"{folder}: this run has no journal, because its world file has no section {section}"])
     if not files:
         raise InputError([f"{folder}: {why_empty(folder, 'journal')}"])
     return scenario, files
