@@ -149,3 +149,9 @@ def test_updates_outlast_old_folders_new_disks_parked_robots_and_earlier_orders(
 @pytest.mark.parametrize("case_of", [site_case, update_case])
 def test_a_site_works_with_an_unreliable_nav2(case_of: Callable[[int], Case], seed: int) -> None:
     assert not failures(run(nav2_case(case_of, seed)))
+
+
+@pytest.mark.release
+@pytest.mark.xfail(reason="Three rovers that keep apart by their scanners crowd the edge of a dead spot.", strict=True)
+def test_rovers_at_the_edge_of_a_dead_spot_get_past_each_other_after_two_updates() -> None:
+    assert [each for each in failures(run(update_case(6150))) if each.kind == "livelock"] == []
