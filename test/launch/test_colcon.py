@@ -115,7 +115,7 @@ def test_nodes_start_from_the_workspace_and_report_what_is_missing(workspace: Pa
 
 @pytest.mark.slow
 def test_the_start_script_of_an_earlier_release_launches_its_robot(workspace: Path) -> None:
-    assert nodes(shell(workspace, f"sh {STORED}/start")) == [["robot_node", "rover_1"]]
+    assert nodes(shell(workspace, f"sh {STORED}/start")) == [["robot_node", "rover_1"], ["deadman", "rover_1"]]
 
 
 @pytest.mark.slow
