@@ -6,7 +6,7 @@ from small_world import small_world
 
 import swarm_consensus as sc
 from swarm_consensus.evaluation.verdict import table
-from swarm_consensus.motion.behaviour import PreferredVelocity, law
+from swarm_consensus.motion.behaviour import PreferredVelocity
 
 BOUNDS = [[-4, -4], [4, 4]]
 CRATE = {"polygon_m": [[0.5, -1], [1, -1], [1, 1], [0.5, 1]], "height_m": 1, "known": False}
@@ -23,7 +23,6 @@ STRAYING = {
 }
 
 
-@law("standing")
 def standing(situation):
     """A user's law that ends wherever it starts."""
     return PreferredVelocity(0.0 * situation.position)
