@@ -57,7 +57,9 @@ class DeadmanNode(Node):
         self, timeout: float, stamped: bool | None = True, steady: Callable[[], float] = time.monotonic, **node: Any
     ) -> None:
         super().__init__(NAME, start_parameter_services=False, **node)
-        self._timeout, self._stamped, self._steady = timeout, stamped is not False, Stopwatch.of(self, steady)
+        self._timeout = timeout
+        self._stamped = stamped is not False
+        self._steady = Stopwatch.of(self, steady)
         offer_parameters(self, PARAMETERS, {"timeout": timeout, "stamped": lambda: self._stamped})
         self._moves = -math.inf  # time of the last non-zero command; -inf after a stop from any publisher
         self._commands: Any = None  # None while the message type changes
@@ -86,7 +88,8 @@ class DeadmanNode(Node):
         if published == {not self._stamped}:
             self.destroy_subscription(self._subscription)
             self.destroy_publisher(self._commands)
-            self._commands, self._stamped = None, not self._stamped
+            self._commands = None
+            self._stamped = not self._stamped
 
     def _on_command(self, message: Any) -> None:
         twist = message.twist if isinstance(message, TwistStamped) else message

@@ -23,7 +23,9 @@ class CommandWatch:
     """`in_world` says whether the commands on `topic` are east, north, up. `steady` is a monotonic clock in s."""
 
     def __init__(self, node: Node, topic: str, in_world: bool, steady: Callable[[], float] = time.monotonic) -> None:
-        self._node, self._topic, self._steady = node, topic, steady
+        self._node = node
+        self._topic = topic
+        self._steady = steady
         self._wanted = _FRAMES[in_world]
         self._all_named = steady()  # s, when all publishers last had a name
         self._services: dict[str, PolledService] = {}  # by MAVROS's node

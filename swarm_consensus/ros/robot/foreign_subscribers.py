@@ -52,7 +52,8 @@ class SubscriberGuard:
     """Checks each subscriber of a simulated robot's command topic before the robot sends it a command."""
 
     def __init__(self, node: Node, topic: str) -> None:
-        self._node, self._topic = node, topic
+        self._node = node
+        self._topic = topic
         self._checked: tuple[Any, int] = (None, 0)  # the publisher, and how many subscribers it had
 
     def problem(self, publisher: Any) -> str:

@@ -190,9 +190,8 @@ def _fitted(candidate: _Candidate, triggers: Array, card: ImageTimes) -> list[_C
     evidence = _STATED if candidate.stated else _resemblance(triggers, pairs, images, density)
     is_trusted = stretch.is_complete and pairs >= min(0.75 * len(triggers), _ENOUGH)
     is_trusted = is_trusted and strays <= 1.0 + 2.0 * _FAULTY * pairs and float(best.densities.mean()) > _POOR
-    if pairs < 0.75 * len(
-        triggers
-    ):  # the images may continue a series, whose other part a step of the clock has shifted
+    # The images may continue a series, whose other part a step of the clock has shifted.
+    if pairs < 0.75 * len(triggers):
         is_trusted = is_trusted and images - pairs - strays <= _BESIDE
     return [
         _Candidate(candidate.flight, stretch, evidence + score, fit, is_trusted)
