@@ -13,6 +13,7 @@ from numpy.random import Generator
 
 from swarm_consensus.agreement.machines import Machines, pack, unpack
 from swarm_consensus.agreement.named_replica import NamedReplica, adopt
+from swarm_consensus.agreement.premises import Premises
 from swarm_consensus.agreement.raft.messages import Message, Ready
 from swarm_consensus.agreement.raft.named_node import NamedNode
 from swarm_consensus.agreement.raft.roster import Roster
@@ -56,7 +57,7 @@ class LogHost:
 
     `machines` are the state machines by name, each in its initial state and the same on all members. `alone_after` is
     as in `swarm_consensus.agreement.raft.node.Node`. With a `roster`, the log has an identity and stores its members by
-    name. Raises `StorageError` if the stored log is unreadable.
+    name, and the `premises`. Raises `StorageError` if the stored log is unreadable, or has other premises.
     """
 
     named_node = NamedNode
@@ -70,13 +71,16 @@ class LogHost:
         machines: Mapping[str, Machine],
         alone_after: int = 0,
         roster: Roster | None = None,
+        premises: Premises | None = None,
     ) -> None:
         self.clients: dict[str, LogClient] = {}  # by state machine, in the order in which they act
         self._own, self._settings, self._storage, self._alone_after = own, settings, storage, alone_after
-        self._machines = Machines(machines)
+        self._machines = Machines(machines, premises)
         self.roster, sessions = roster, Sessions(self._machines)
         self._initial = b"" if roster is None else sessions.snapshot()
-        sessions.restore(storage.load().snapshot.state)  # fail now rather than in flight
+        saved = storage.load()
+        sessions.restore(saved.snapshot.state)  # fail now rather than in flight
+        self._machines.check(self._machines.record.after_all(saved.entries))
         if roster is not None:
             self._machines.first = adopt(storage, own, roster).roster
             self._machines.show(roster.names)

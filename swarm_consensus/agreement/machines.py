@@ -5,10 +5,12 @@ from __future__ import annotations
 import zlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from hashlib import blake2b
+from types import MappingProxyType
 from typing import Protocol, runtime_checkable
 
 import msgspec
 
+from swarm_consensus.agreement.premises import Premises, check_premises
 from swarm_consensus.agreement.raft.messages import Count, Entry, Member
 from swarm_consensus.agreement.renumbering import Configured, Renumbered, Renumbering, is_prefix
 from swarm_consensus.agreement.sessions import Machine
@@ -19,16 +21,17 @@ REPORTS, LOCKS, PERMITS, JOBS = "reports", "locks", "permit", "job"
 _ROSTER = ""  # name of the roster among the states in a snapshot
 _SKIPPED = "\0"  # likewise of the skipped entries
 AROUND = 24  # bytes of an entry besides the names
-_START = b"\x95\x03"  # how every encoded part begins
+_START = (b"\x95\x03", b"\x96\x03")  # how an encoded part begins, without and with premises
 
 
-class RosterPart(msgspec.Struct, array_like=True, frozen=True, tag=3):
+class RosterPart(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True, tag=3):
     """The names from index `first` on, of a roster of `count`. `setup` is a hash of the state machines' settings."""
 
     first: Count
     count: Count
     names: tuple[str, ...]
     setup: Count
+    premises: dict[str, Count] = {}  # only in the first part
 
 
 _roster_decoder = msgspec.msgpack.Decoder(RosterPart)
@@ -39,14 +42,20 @@ def read_part(data: bytes) -> RosterPart | None:
     return try_decode(_roster_decoder, data) if data.startswith(_START) else None
 
 
-def pack_roster(names: Sequence[str], setup: int, most: int) -> Iterator[bytes]:
+def pack_roster(
+    names: Sequence[str], setup: int, most: int, premises: Premises = MappingProxyType({})
+) -> Iterator[bytes]:
     """Encode a roster as entries of at most `most` bytes, but with at least one name each."""
-    first, size = 0, AROUND
+    stated = dict(sorted(premises.items()))
+    first = 0
+    size = AROUND + (len(msgspec.msgpack.encode(stated)) if stated else 0)
     for index, name in enumerate(names):
         size += len(name.encode()) + 2
         if index + 1 == len(names) or size + len(names[index + 1].encode()) + 2 > most:
-            yield msgspec.msgpack.encode(RosterPart(first, len(names), tuple(names[first : index + 1]), setup))
-            first, size = index + 1, AROUND
+            yield msgspec.msgpack.encode(RosterPart(first, len(names), tuple(names[first : index + 1]), setup, stated))
+            first = index + 1
+            size = AROUND
+            stated = {}
 
 
 class RosterRecord(msgspec.Struct, array_like=True, frozen=True):
@@ -59,6 +68,7 @@ class RosterRecord(msgspec.Struct, array_like=True, frozen=True):
     names: tuple[str, ...] = ()
     setup: int = 0
     coming: tuple[str, ...] = ()
+    premises: dict[str, int] = {}  # each as it was first stated
 
     def after(self, data: bytes) -> RosterRecord:
         """Return the record after an entry with this data; the same object if it is no part of a roster."""
@@ -66,9 +76,17 @@ class RosterRecord(msgspec.Struct, array_like=True, frozen=True):
         if part is None:
             return self
         names = self.coming[: part.first] + part.names
-        return (
-            RosterRecord(names, part.setup) if len(names) == part.count else RosterRecord(self.names, self.setup, names)
-        )
+        premises = dict(sorted((part.premises | self.premises).items()))
+        if len(names) == part.count:
+            return RosterRecord(names, part.setup, (), premises)
+        return RosterRecord(self.names, self.setup, names, premises)
+
+    def after_all(self, entries: Iterable[Entry]) -> RosterRecord:
+        """Return the record after these entries."""
+        record = self
+        for entry in entries:
+            record = record.after(entry.data)
+        return record
 
 
 class _Addressed(msgspec.Struct, array_like=True, frozen=True):
@@ -134,9 +152,12 @@ class Machines:
     ----------
     machines
         The state machines in their initial states. Must be the same on all robots.
+    premises
+        Those of this member. `note` and `restore` raise `PremiseError` if the log has others. None checks nothing.
     """
 
-    def __init__(self, machines: Mapping[str, Machine]) -> None:
+    def __init__(self, machines: Mapping[str, Machine], premises: Premises | None = None) -> None:
+        self._premises = premises
         self.index = 0  # of the last applied command
         self.digest = b""  # hash chain over all applied commands and their indexes, to compare replicas
         self.record = RosterRecord()
@@ -163,6 +184,7 @@ class Machines:
         before, after = self.record, self.record.after(data)
         if after is before:
             return
+        self.check(after)
         self.reveal()
         self.record = after
         if after.names != before.names:
@@ -172,21 +194,26 @@ class Machines:
                 if isinstance(machine, Configured):
                     machine.reconfigure(index)
 
+    def check(self, record: RosterRecord) -> None:
+        """Raise `PremiseError` if this member must not apply a log with this record."""
+        if self._premises is not None:
+            check_premises(record.premises, self._premises)
+
     def opening(self, names: Sequence[str], pending: Iterable[Entry], most: int) -> list[bytes]:
         """Return the commands of at most `most` bytes that record the roster `names` after the entries `pending`.
 
         A recorded roster that only has more robots at its end stays: this member may not have heard of them yet.
         """
-        record = self.record
-        for entry in pending:
-            record = record.after(entry.data)
+        record = self.record.after_all(pending)
+        premises = {name: each for name, each in (self._premises or {}).items() if name not in record.premises}
         setups = [machine.setup() for machine in self._machines.values() if isinstance(machine, Configured)]
         setup = zlib.crc32(b"".join(setups))
         recorded = record.names or self.first or tuple(names)
         wanted = recorded if recorded[: len(names)] == tuple(names) else tuple(names)
         rosters = [] if record.names else [recorded]
-        rosters += [wanted] if wanted != recorded or (record.names and record.setup != setup) else []
-        return [part for roster in rosters for part in pack_roster(roster, setup, most)]
+        if wanted != recorded or (record.names and (record.setup != setup or premises)):
+            rosters.append(wanted)
+        return [part for roster in rosters for part in pack_roster(roster, setup, most, premises)]
 
     def show(self, names: Sequence[str]) -> None:
         """Make the state machines use the indexes of the roster `names`, until the next command is applied.
@@ -227,8 +254,12 @@ class Machines:
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot."""
-        self.index, self.digest, states = _state_decoder.decode(state)
-        self.record = _record_decoder.decode(states[_ROSTER]) if _ROSTER in states else RosterRecord()
+        index, digest, states = _state_decoder.decode(state)
+        record = _record_decoder.decode(states[_ROSTER]) if _ROSTER in states else RosterRecord()
+        self.check(record)
+        self.index = index
+        self.digest = digest
+        self.record = record
         self.skipped = _skipped_decoder.decode(states[_SKIPPED]) if _SKIPPED in states else {}
         self._hidden = None
         for name, each in states.items():

@@ -14,6 +14,7 @@ from swarm_consensus.agreement import semaphore
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import Machines, RosterRecord, pack, pack_roster
 from swarm_consensus.agreement.participant import LogParticipant
+from swarm_consensus.agreement.premises import PremiseError
 from swarm_consensus.agreement.raft.membership import Members, entry_of, members
 from swarm_consensus.agreement.raft.messages import COMMAND, Config, Entry, Ready, Snapshot
 from swarm_consensus.agreement.raft.roster import Roster, abbreviated
@@ -127,13 +128,26 @@ def test_an_interrupted_migration_leaves_the_old_file(tmp_path: Path, monkeypatc
 @pytest.mark.parametrize("most", [64, 600])
 def test_a_long_roster_takes_effect_with_its_last_part(most: int) -> None:
     names = tuple(f"inspection_rover_{number}" for number in range(256))
-    parts = list(pack_roster(names, 2**32 - 1, most))
+    parts = list(pack_roster(names, 2**32 - 1, most, {"keys": 2**32 - 1}))
     assert max(map(len, parts)) <= most
     record = RosterRecord(("old",))
     for part in [*parts[:3], *parts[:-1]]:  # a first leader fails half-way
         record = record.after(part)
         assert record.names == ("old",)
     assert record.after(parts[-1]).names == names
+
+
+def test_a_stored_log_gains_premises_and_its_snapshot_keeps_them() -> None:
+    stored = Machines({})
+    stored.note(1, *pack_roster(THREE, 0, 600))
+    upgraded = Machines({}, {"keys": 7})
+    upgraded.restore(stored.snapshot())
+    upgraded.note(2, *upgraded.opening(THREE, [], 600))
+    assert upgraded.opening(THREE, [], 600) == []
+    Machines({}, {"keys": 7, "further keys": 1}).restore(upgraded.snapshot())
+    for other in ({"keys": 8}, {}):
+        with pytest.raises(PremiseError, match="differs from the log in the keys"):
+            Machines({}, other).restore(upgraded.snapshot())
 
 
 def test_a_configuration_of_100_voters_fits_into_a_message_and_keeps_its_names() -> None:

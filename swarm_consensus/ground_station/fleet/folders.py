@@ -50,6 +50,10 @@ _NO_DISPATCHER = (
     "only administrators may submit tasks, and their keys belong on no gateway: add an operator with role: operator, "
     "and the gateway gets a folder with that key alone"
 )
+_OTHER_ROLES = (
+    "the initial role of {} has changed, so robots that have a log will not start: if the fleet has run, restore the "
+    "roles, and change them with 'swarm command grant' and 'revoke'"
+)
 _ONE_RECEIVER = (
     "peers lists addresses, so only one program on each computer gets the frames: run the gateway and the console on "
     "another one than those of agreement.computers, or use multicast or broadcast"
@@ -116,6 +120,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
         notes += _upgrade_notes(scenario, folder_version(out / GROUND / WORLD))
     if before is not None:
         text = _continued(text, world, before, notes)
+        notes += _role_notes(before, scenario)
     sources = {name: os.path.relpath(file, out.resolve()) for name, file in modules.files.items()}
     record = Record(VERSION, text, how, () if before is None else before.retired, sources, seed)
     made = write_fleet(out, record, known, copies, floor_plan)
@@ -132,6 +137,15 @@ def _upgrade_notes(scenario: Scenario, version: int | None) -> Iterator[str]:
         for name, vehicle in scenario.vehicles.items():
             if vehicle.like is None:
                 yield _REDERIVED.format(name, CAUTIOUS[vehicle.kind])
+
+
+def _role_notes(before: Record, scenario: Scenario) -> Iterator[str]:
+    """Yield a note if robots that have begun a log with the earlier folders would refuse the new ones."""
+    earlier = read(before.world, WORLD)[0].get("operators") or ()
+    old = {(each["name"], each["role"]) for each in earlier if each.get("role")}
+    new = {(each.name, each.role) for each in scenario.operators if each.role}
+    if scenario.agreement is not None and old and old != new:
+        yield _OTHER_ROLES.format(", ".join(sorted({name for name, _ in old ^ new})))
 
 
 def _checked_navigation(scenario: Scenario, robots: Sequence[PlacedRobot], how: Starting) -> list[str]:

@@ -614,7 +614,7 @@ class OrderDesk:
     def halted(self) -> str:
         """Why the robot must hold its position, or ''."""
         if self.log_fault:
-            return f"cannot learn orders until it is restarted, because its disk has failed: {self.log_fault}"
+            return f"cannot learn orders until it is restarted, because its log has stopped: {self.log_fault}"
         if self._is_uncertain:
             return "what was ordered is not known since the start: the log has not answered"
         return f"halted by {self._halted_by}" if self._halted_by else ""

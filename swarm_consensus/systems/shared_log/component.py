@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
+import zlib
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
+from operator import itemgetter
 from typing import Any, Protocol
+
+import msgspec
 
 from swarm_consensus.agreement.host import LogClient
 from swarm_consensus.agreement.lease_client import RELEASED, lock_reply
 from swarm_consensus.agreement.machines import LOCKS, REPORTS, pack
 from swarm_consensus.agreement.memory_storage import MemoryStorage
+from swarm_consensus.agreement.premises import Premises
 from swarm_consensus.agreement.renumbering import Renumbered, Renumbering
 from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.robot.devices import Devices
+from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.plugins.component import Switch, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.fleet_log import FleetLog
@@ -23,6 +29,20 @@ from swarm_consensus.systems.shared_log.query_server import QueryServer, Section
 from swarm_consensus.systems.shared_log.relay import relay_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import PluginError, where
+
+
+def premises_of(trust: Trust | None) -> Premises:
+    """Return the checksums of the keys that the log's entries are verified with. Signatures cover the swarm's name."""
+    if trust is None:
+        return {}
+    found: dict[str, object] = {}
+    if trust.people:
+        found["initial operators"] = sorted(trust.people, key=itemgetter(0))
+    if trust.fleet is not None:
+        found["fleet key"] = trust.fleet.key.raw
+    if found:
+        found["swarm name"] = trust.swarm
+    return {name: zlib.crc32(msgspec.msgpack.encode(value)) for name, value in found.items()}
 
 
 class GuardedMachine:
@@ -136,7 +156,7 @@ class LogComponent(SystemComponent):
             raise PluginError(
                 f"cannot apply entry {self.log_node.failed} of the log: waiting for the voters to skip it"
             )
-        return None
+        return self.log_node.stopped if self.log_node.has_other_premises else None
 
     def complete(self) -> None:
         """Start the replica, now that all state machines are registered."""
@@ -154,9 +174,10 @@ class LogComponent(SystemComponent):
         """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""
         config, settings, mesh = self._robot.config, self.config, self._relay.mesh
         own, count = config.index, len(config.roster)
+        premises = premises_of(config.trust)
         node = partial(FleetLog, self._robot.fleet) if config.anywhere else LogNode
         self.log_node: LogNode = node(
-            own, count, settings, config.rate, mesh, self.storage, self.machines, alone, config.names
+            own, count, settings, config.rate, mesh, self.storage, self.machines, alone, config.names, premises
         )
         for machine, client in self.clients.items():
             self.log_node.attach(machine, client)

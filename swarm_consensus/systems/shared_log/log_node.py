@@ -21,6 +21,7 @@ from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.machines import LOCKS, REPORTS, Report, Reports, pack, pack_report
 from swarm_consensus.agreement.memory_storage import MemoryStorage
+from swarm_consensus.agreement.premises import PremiseError, Premises
 from swarm_consensus.agreement.quorum import founding_quorum
 from swarm_consensus.agreement.raft.identity import UNKNOWN, NamedState, identity_text
 from swarm_consensus.agreement.raft.membership import members
@@ -110,12 +111,13 @@ class LogNode(LogHost):
         machines: Mapping[str, Machine] = MappingProxyType({}),
         alone_after: int = 0,
         names: Sequence[str] = (),
+        premises: Premises | None = None,
     ) -> None:
         locks = Semaphores(dict.fromkeys(config.locks, 1))
         machines = {REPORTS: Reports(), **machines, **({LOCKS: locks} if config.locks else {})}
         storage = MemoryStorage(config.config(count)) if storage is None else storage
         roster = Roster(names, config.config(count)) if names else None
-        super().__init__(own, config.settings, storage, self._fenced(machines), alone_after, roster)
+        super().__init__(own, config.settings, storage, self._fenced(machines), alone_after, roster, premises)
         self.mesh = mesh
         self._config = config
         self._rate = rate
@@ -200,8 +202,8 @@ class LogNode(LogHost):
                 self.outcomes = output.outcomes
                 self.anew = output.anew
                 self._post(output.messages)
-            except StorageError:
-                pass  # `stopped` has the reason
+            except StorageError as error:
+                replica.stopped = error
             except Exception as error:
                 replica.stopped = StorageError(f"at or after entry {self._machines.index}: {described(error)}")
                 raise
@@ -217,6 +219,11 @@ class LogNode(LogHost):
     def stopped(self) -> str:
         """Why the replica has stopped until the next restart, or ''."""
         return "" if self._replica is None or self._replica.stopped is None else str(self._replica.stopped)
+
+    @property
+    def has_other_premises(self) -> bool:
+        """Whether the replica has stopped because the log that it has received does not suit the robot's folder."""
+        return self._replica is not None and isinstance(self._replica.stopped, PremiseError)
 
     @property
     def failed(self) -> int:

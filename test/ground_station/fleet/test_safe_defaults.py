@@ -155,6 +155,15 @@ def test_an_administrators_key_goes_to_no_gateway(capsys: pytest.CaptureFixture[
     assert "add an operator with role: operator" in capsys.readouterr().err
 
 
+def test_a_second_make_says_that_other_initial_roles_do_not_suit_the_log(capsys: pytest.CaptureFixture[str]) -> None:
+    world = TASKS + "security: {}\noperators: [{name: ada, role: administrator}%s]\n"
+    make(world % "")
+    make(world % ", {name: bob}")
+    assert "initial role" not in capsys.readouterr().err
+    make(world % ", {name: bob, role: operator}")
+    assert "the initial role of bob has changed, so robots that have a log will not start" in capsys.readouterr().err
+
+
 @pytest.mark.parametrize("rest", ["mission: {behaviour: external}\n", WAITS + "external: {robots: [a]}\n"])
 def test_programs_on_board_keep_their_goals(rest: str) -> None:
     make(rest)

@@ -34,7 +34,7 @@ def run_until(simulation: Simulation, time: float) -> Any:
 
 def stopped(state: Any) -> int:
     (robot,) = [robot for robot, status in enumerate(state.status) if status.reason is Reason.ORDERS_UNKNOWN]
-    assert "its disk has failed: no space left on device" in state.status[robot].text
+    assert "its log has stopped: no space left on device" in state.status[robot].text
     return robot
 
 

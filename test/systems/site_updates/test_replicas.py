@@ -9,8 +9,10 @@ from site_updates import delivery, depot, restart_with_folder, settle, started, 
 from two_halls import OPERATED, box, halls, order, until
 
 from swarm_consensus import Simulation
+from swarm_consensus.agreement.premises import PremiseError
 from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.robot.agent import Agent
+from swarm_consensus.scenario import identities
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.identities import simulated_key
@@ -71,6 +73,40 @@ def test_a_robot_with_a_new_disk_and_the_updated_folder_keeps_to_an_earlier_fenc
     settle(sim, sim.update_site(smaller := world | {"bounds_m": [[-8, -5], [8, 4.5]]}))
     restart_with_folder(sim, [2], smaller, new_computer=True)
     until(sim, lambda _: versions(sim) == [2] * 3)
+    reached = max(sim.step(commands={"r2": [0.8, 0, 0, 0]}).positions[2, 0] for _ in range(90))
+    assert -1.5 < reached < 0.0
+
+
+BOB = {"name": "bob", "role": "administrator"}
+
+
+def fenced_by_ada():
+    world = halls([[-6, 2], [-6, 0], [-2, -2]], [], mission={"behaviour": "external"}, **OPERATED)
+    return world, started(world | {"commands": [command(1, "fence", polygon_m=WEST)]})
+
+
+@pytest.mark.parametrize("changes", [{"operators": [BOB]}, {"operators": []}, {"name": "renamed"}], ids=str)
+def test_a_robot_does_not_start_on_a_log_that_other_keys_have_signed(changes):
+    world, sim = fenced_by_ada()
+    with pytest.raises(PremiseError, match=r"differs from the log in the .*initial operators.*restore the folder"):
+        restart_with_folder(sim, [2], world | changes)
+
+
+def test_a_robot_with_a_new_disk_and_another_key_of_an_operator_stands_and_says_why(monkeypatch):
+    world, sim = fenced_by_ada()
+    own = identities.SimulatedKeys.identity
+    monkeypatch.setattr(
+        identities.SimulatedKeys, "identity", lambda keys, kind, name: own(keys, kind, name.replace("ada", "new ada"))
+    )
+    restart_with_folder(sim, [2], world, new_computer=True)
+    states = [sim.step(commands={"r2": [0.8, 0, 0, 0]}) for _ in range(60)]
+    assert states[-1].positions[2, 0] == pytest.approx(-2.0, abs=0.01)
+    assert "differs from the log in the initial operators" in states[-1].status[2].text
+
+
+def test_an_operator_without_an_initial_role_may_be_added_to_the_folder():
+    world, sim = fenced_by_ada()
+    restart_with_folder(sim, range(3), world | {"operators": [*OPERATED["operators"], {"name": "bob"}]})
     reached = max(sim.step(commands={"r2": [0.8, 0, 0, 0]}).positions[2, 0] for _ in range(90))
     assert -1.5 < reached < 0.0
 
