@@ -39,6 +39,7 @@ from swarm_consensus.network.kinds import RULING
 REMEMBERED = 16  # latest attempts retained per job
 NOBODY = 255  # in place of the index of a robot that has left the roster
 ERA = 2**36  # s, until the year 4147
+UNLISTED = 1024  # jobs that a member does not list, and whose state it keeps
 SPANS = 16  # spans retained per job, besides the current one
 SLACK_S = 10  # the schedule ignores smaller gaps and clock differences
 SET_S = 86_400  # a longer step of the clock means that it was set; after a shorter one, missed jobs are caught up
@@ -197,17 +198,23 @@ class Triggers:
     Parameters
     ----------
     jobs
-        Names of the jobs. Must be the same on all robots.
+        Names of this member's jobs. The state of `UNLISTED` others is kept too, since a later list may have them again.
     """
 
     def __init__(self, jobs: Iterable[str]) -> None:
         self.jobs = {name: JobState() for name in sorted(jobs)}
+        self._unlisted: dict[str, JobState] = {}
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a request. The result is 0 for a malformed command or an unknown job."""
         request = read(command)
-        job = None if request is None else self.jobs.get(request.job)
-        return _encoder.encode(0 if job is None or request is None else self._carry_out(index, job, request))
+        if request is None:
+            return _encoder.encode(0)
+        if request.job in self.jobs:
+            return _encoder.encode(self._carry_out(index, self.jobs[request.job], request))
+        if request.job in self._unlisted or len(self._unlisted) < UNLISTED:
+            self._carry_out(index, self._unlisted.setdefault(request.job, JobState()), request)
+        return _encoder.encode(0)
 
     def _carry_out(self, index: int, job: JobState, request: Request) -> int:
         if isinstance(request, Notice):
@@ -283,17 +290,18 @@ class Triggers:
 
     def snapshot(self) -> bytes:
         """Serialise the state of all jobs."""
-        return _encoder.encode({name: _stored(job) for name, job in self.jobs.items()})
+        return _encoder.encode({name: _stored(job) for name, job in (self.jobs | self._unlisted).items()})
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot."""
-        stored = _state_decoder.decode(state)
+        stored = {name: JobState(*msgspec.structs.astuple(each)) for name, each in _state_decoder.decode(state).items()}
         for name in self.jobs:
-            self.jobs[name] = JobState(*msgspec.structs.astuple(stored[name])) if name in stored else JobState()
+            self.jobs[name] = stored.pop(name, JobState())
+        self._unlisted = stored
 
     def renumber(self, change: Renumbering) -> None:
         """Follow a change of the roster. The attempts of a robot that was removed belong to `NOBODY`."""
-        for job in self.jobs.values():
+        for job in (self.jobs | self._unlisted).values():
             for place, attempt in enumerate(job.attempts):
                 robot = change.of(attempt.robot)
                 job.attempts[place] = msgspec.structs.replace(attempt, robot=NOBODY if robot is None else robot)

@@ -480,3 +480,13 @@ def test_executor_without_checks_repeats_effects(executor: type[Executor]) -> No
 @pytest.mark.slow
 def test_without_another_attempt_a_lost_outcome_ends_the_job() -> None:
     assert any(work(seed, sessions=Abandoning)[1].effects[-1:] < [BAD + 200] for seed in SEEDS)
+
+
+def test_a_job_that_is_removed_and_listed_again_does_not_repeat_an_occurrence() -> None:
+    without = Triggers([])
+    told(without, 1, Begin("report", 5, 0))
+    told(without, 2, End("report", 1, "done"))
+    again = Triggers(["report"])
+    again.restore(without.snapshot())
+    assert told(again, 3, Begin("report", 5, 0)) == 0
+    assert told(again, 4, Begin("report", 6, 0)) == 4
