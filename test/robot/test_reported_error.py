@@ -49,12 +49,15 @@ def test_a_rover_keeps_the_reported_error_from_a_wall_ahead(deviations: float) -
     assert "m wider, for the error that its localiser reports" in rover.status.text
 
 
-def test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed() -> None:
+@pytest.mark.parametrize("is_urged", [False, True], ids=["alone", "resumed in each tick while it moves"])
+def test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed(is_urged: bool) -> None:
     rover = cart(7.0, (-2, 0.6, 8, 1), (-2, -1, 8, -0.6))
 
     def has_hit() -> bool:
         rover.deviation = min(0.8, 0.1 * rover.travelled)
         rover.error = 1j * rover.deviation
+        if is_urged and rover.speed > 0.0 and rover.status.reason is not Reason.NO_ODOMETRY:
+            rover.agent.resume()
         return abs(rover.position.imag) + RADIUS >= 0.6
 
     assert not rover.run(20.0, has_hit)

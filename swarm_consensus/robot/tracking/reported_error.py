@@ -39,14 +39,15 @@ class ReportedError:
         # m; without a bound of its own, the tracking error bound covers the position error
         self._allowed: float = config.vehicle.localisation[0] or config.vehicle.tracking
         self._clearance: float = turning_clearance(config) - CLEARANCE
-        self._least = math.inf  # m, standard deviation since the start or the last order to move
+        self._least = math.inf  # m, standard deviation since the start, or since an order lifted this stop
         self._resumed = -1
         self.margin = 0.0
         self.hold: Hold | None = None
 
     def update(self, deviation: float, resumed: int) -> None:
         """Take the position's standard deviation, m, and the tick at which the last order to move took effect."""
-        self._least = min(self._least, deviation) if resumed == self._resumed else deviation
+        is_lifted = self.hold is not None and resumed != self._resumed  # an order to a moving robot grants nothing
+        self._least = deviation if is_lifted else min(self._least, deviation)
         self._resumed = resumed
         self.margin = 0.0
         self.hold = None
