@@ -102,6 +102,7 @@ class Agent:
         robot = self.parts
         robot.systems.act(robot.shield.setpoint if robot.admission.started and robot.shield.is_placed else None)
         robot.sortie.orders.require_arming(self._given.tick)
+        robot.sortie.orders.retry_save()
         robot.guidance.follow_orders(robot.admission.fleet)
 
     def _advance(self) -> None:

@@ -12,13 +12,24 @@ if TYPE_CHECKING:
 
 # The files on which the guarantees rest. A user's system cannot write them.
 CLOSED_ZONES_FILE: Final = "closed_zones"
+DIRECT_ORDERS_FILE: Final = "direct_orders"
+HALTED_FILE: Final = "halted"
 LEDGER_FILE: Final = "members"
 NEAR_ZONE_FILE: Final = "near_zone"
 SILENCE_FILE: Final = "silent"
 SITE_FILE: Final = "site_versions"
 TERRITORY_FILE: Final = "territories"
 PROTECTED_FILES: Final = frozenset(
-    {CLOSED_ZONES_FILE, LEDGER_FILE, NEAR_ZONE_FILE, SILENCE_FILE, SITE_FILE, TERRITORY_FILE}
+    {
+        CLOSED_ZONES_FILE,
+        DIRECT_ORDERS_FILE,
+        HALTED_FILE,
+        LEDGER_FILE,
+        NEAR_ZONE_FILE,
+        SILENCE_FILE,
+        SITE_FILE,
+        TERRITORY_FILE,
+    }
 )
 
 

@@ -57,6 +57,7 @@ class LocalOrders:
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
         self._active_orders = active_orders
         self._disk = disk
+        self._is_saved = True
         stored = _load(disk)
         rejoins = config.restarted or stored.pad is not None  # a reboot in flight comes without ``rejoin``
         stops = LocalRecord(stored.halted_at, landed_at=stored.landed_at)
@@ -176,6 +177,13 @@ class LocalOrders:
             with suppress(StorageError):
                 self._disk.save(UNCHECKED, b"")
 
+    def retry_save(self) -> None:
+        """Repeat a write that has failed. Call this in each tick."""
+        if not self._is_saved:
+            self._save()
+
     def _save(self) -> None:
-        with suppress(StorageError):  # the order is obeyed anyway; preflight reports disk failures
+        self._is_saved = False
+        with suppress(StorageError):  # the order is obeyed anyway, and `retry_save` writes it later
             self._disk.save(FILE, msgspec.json.encode(self._record))
+            self._is_saved = True

@@ -17,11 +17,11 @@ import msgspec
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import ROBOTS, Count
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import DIRECT_ORDERS_FILE, Disk
 from swarm_consensus.systems.operators.commands import ABOUT, LATE, REAL, RESTRAINTS, read_request
 from swarm_consensus.systems.operators.roles import DIRECT, Order, Request, addressed, body_of, concerns
 
-FILE: Final = "direct_orders"
+FILE: Final = DIRECT_ORDERS_FILE
 BEFORE_START: Final = -1  # the tick of an order that the robot knew when it started
 _ANY_ROBOT: Final = (1 << ROBOTS) - 1  # bitmap
 
@@ -153,7 +153,7 @@ class DirectOrders:
         """Store the orders if they have changed. A damaged file stays for as long as it stops the robot."""
         if self._is_saved or self.is_damaged:
             return
-        self._is_saved = True
         stored = _StoredOrders(1, [(each.data, each.heard, each.is_own) for each in self.known])
-        with suppress(StorageError):  # they are obeyed anyway, and a failing disk stops the robot
+        with suppress(StorageError):  # they are obeyed anyway, and the next tick tries again
             self._disk.save(FILE, msgspec.msgpack.encode(stored))
+            self._is_saved = True

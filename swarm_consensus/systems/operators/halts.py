@@ -25,12 +25,12 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import ROBOTS, Count, Message, Note
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.disk import HALTED_FILE, Disk
 from swarm_consensus.systems.operators.commands import Commands, halt_of
 from swarm_consensus.systems.operators.roles import ALWAYS, Order, Request, StandingOrder, addressed, concerns
 
 TOPIC = "halt"  # of the note: a `Heard`
-HALTED = "halted"  # file of the halts that hold this robot: a list of `Heard`, or only one up to version 0.3.0
+HALTED = HALTED_FILE  # file of the halts that hold this robot: a list of `Heard`, or only one up to version 0.3.0
 UNDELIVERED = "halts_to_relay"  # file of the halts that address an unreachable robot: a list of `Heard`
 KEPT = 16  # halts that the log lacks, and as many that it has
 CHECKS = 4  # signature verifications per tick, at most one for each neighbour
@@ -186,9 +186,9 @@ class Halts:
 
     def _save(self, file: str, halts: list[Heard]) -> None:
         if halts != self._saved[file]:
-            self._saved[file] = halts
-            with suppress(StorageError):  # they are obeyed anyway
+            with suppress(StorageError):  # they are obeyed anyway, and the next tick tries again
                 self._disk.save(file, msgspec.msgpack.encode(halts))
+                self._saved[file] = halts
 
     @property
     def holding(self) -> Halt | None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 from lone_fleet import LoneFleet
 
+from swarm_consensus.agreement.errors import StorageError
+
 WITH_AND_WITHOUT_LOG = pytest.mark.parametrize(
     "log", [{}, pytest.param({"agreement": {}}, marks=pytest.mark.slow)], ids=["direct", "log"]
 )
@@ -69,3 +71,21 @@ def test_without_operators_a_local_disarm_outlasts_a_power_cycle() -> None:
     assert fleet.reason() == "disarmed"
     fleet.agent.order("arm")
     assert fleet.is_moving()
+
+
+@pytest.mark.parametrize("is_local", [False, True])
+@WITH_AND_WITHOUT_LOG
+def test_a_halt_whose_first_writes_fail_outlasts_a_power_cycle(log: dict, is_local: bool, monkeypatch) -> None:
+    def refuse(*_: object) -> None:
+        raise StorageError("no space left on device")
+
+    fleet = LoneFleet(**log)
+    assert fleet.is_moving()
+    with monkeypatch.context() as patch:
+        patch.setattr(fleet.disk, "save", refuse)
+        if is_local:
+            fleet.agent.order("halt")
+        else:
+            fleet.give("halt")
+    fleet.power_cycle()
+    assert fleet.reason() == "halted"
