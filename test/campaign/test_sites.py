@@ -152,6 +152,13 @@ def test_a_site_works_with_an_unreliable_nav2(case_of: Callable[[int], Case], se
 
 
 @pytest.mark.release
-@pytest.mark.xfail(reason="Three rovers that keep apart by their scanners crowd the edge of a dead spot.", strict=True)
+@pytest.mark.xfail(
+    reason="Nothing grants a station in a dead spot to one rover. The log still lists the previous stop of the unheard "
+    "rover in the station, so the next rover does not queue, and blocks its way out. Three rovers then creep around "
+    "each other under the scanners' speed limit, each choosing its turn from positions that are out of date.",
+    raises=AssertionError,
+    strict=True,
+)
 def test_rovers_at_the_edge_of_a_dead_spot_get_past_each_other_after_two_updates() -> None:
+    """The second update restores the first site. The updates only determine when the rovers meet."""
     assert [each for each in failures(run(update_case(6150))) if each.kind == "livelock"] == []

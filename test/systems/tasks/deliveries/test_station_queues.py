@@ -115,3 +115,21 @@ def test_robots_take_turns_at_a_station_in_a_dead_spot():
     assert np.hypot(*(sim.state.positions[1, :2] - [11.35, 4])) > 1.74  # their separation, from the entrance
     until(sim, lambda _: [row.state for row in sim.tasks()] == ["done", "done"])
     assert all(each.held for each in sim.verdict().expectations)
+
+
+@pytest.mark.release
+@pytest.mark.xfail(
+    reason="A robot queues only behind those whose next stop in the log is the station. The log does not learn of a "
+    "stop that was served in a dead spot.",
+    raises=AssertionError,
+    strict=True,
+)
+def test_a_robot_waits_for_one_that_has_come_to_the_station_from_another_stop_in_the_dead_spot():
+    world = _station_in_a_dead_spot([6, 6], [1, 4], [[2, 4]])
+    world["places"].append({"name": "rack", "at_m": [10, 6]})
+    world["tasks"][0]["stops"] = [{"place": "rack"}, {"place": "shelf", "stay_s": 20}]
+    sim = Simulation(world)
+    until(sim, lambda state: state.positions[0, 0] > 12.3)
+    while sim.state.positions[0, 0] > 11.5:
+        sim.step()
+        assert np.hypot(*(sim.state.positions[1, :2] - [11.35, 4])) > 1.74  # their separation, from the entrance
