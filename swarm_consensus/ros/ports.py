@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
 
+OF_EACH_PARTICIPANT = "ros_discovery_info"  # a topic that each participant of ROS publishes
+_SOCKET = re.compile(r"socket:\[(\d+)\]")
 _FIRST, _PER_DOMAIN = 7400, 250  # RTPS 2.5, section 9.6.2.4
 _FIRST_UNICAST = 10  # offset within a domain's ports
 
@@ -40,8 +43,16 @@ def participant_count(domain: int) -> int:
 
 def own_listeners(domain: int) -> set[Listener]:
     """Return those of the `listeners` that belong to this process."""
-    own = set()
-    for descriptor in Path("/proc/self/fd").glob("*"):
-        with suppress(OSError):  # it was closed meanwhile
-            own.add(str(descriptor.readlink()))
-    return {each for each in listeners(domain) if f"socket:[{each.inode}]" in own}
+    own = socket_inodes("self")
+    return {each for each in listeners(domain) if each.inode in own}
+
+
+def socket_inodes(process: str) -> set[int]:
+    """Return the inodes of the sockets of a process in ``/proc``; none if it has ended or is another user's."""
+    found = set()
+    with suppress(OSError):
+        for descriptor in Path("/proc", process, "fd").iterdir():
+            with suppress(OSError):  # it was closed meanwhile
+                if socket := _SOCKET.fullmatch(str(descriptor.readlink())):
+                    found.add(int(socket[1]))
+    return found

@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from dds.lab import SIDES, Lab
-from dds.machines import DESK, END_S, ROOT, Site, nearest
+from dds.machines import DESK, END_S, ON_BOARD, ROOT, Site, nearest
 
 from swarm_consensus.robot.presets import presets
 
@@ -89,7 +89,9 @@ class Days:
 
     def power(self, robot: str, x: float, y: float) -> None:
         """Switch a robot's base on."""
-        self.site.start(robot, f"exec python3 {ROOT}/test/dds/base.py {robot} {x} {y} track", f"{robot}_base")
+        self.site.start(
+            robot, f"exec {ON_BOARD} python3 {ROOT}/test/dds/base.py {robot} {x} {y} track", f"{robot}_base"
+        )
 
     def start(self, robots: Sequence[str]) -> None:
         for robot in robots:

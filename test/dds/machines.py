@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import os
+import shlex
 import shutil
 import signal
 import subprocess
@@ -17,10 +18,14 @@ from pathlib import Path
 
 from dds.lab import Lab
 
+from swarm_consensus.ros.environment import on_board_variables
+
 ROOT = Path(__file__).parents[2]
 DESK = "desk"
 END_S = 30.0  # timeout for a requested shutdown
 PATIENCE_S = 240.0  # overall timeout, enough for a busy computer
+# Precedes a command, and gives it the environment that on_board.launch.py would.
+ON_BOARD = shlex.join(["env", *(f"{name}={value}" for name, value in on_board_variables({}).items())])
 COPIES = """#!/bin/sh
 # rsync -a FOLDER/ USER@ROBOT:NAME
 to=${3#*@}

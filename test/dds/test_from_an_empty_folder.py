@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 from dds.lab import Lab, LabError
-from dds.machines import DESK, PATIENCE_S, ROOT, Site, nearest
+from dds.machines import DESK, ON_BOARD, PATIENCE_S, ROOT, Site, nearest
 
 from swarm_consensus.ros.executor import INTERRUPTED
 
@@ -51,7 +51,7 @@ def test_three_robots_start_by_the_tutorial_pass_preflight_gather_and_are_update
     for commands in (block("swarm fleet make"), *(copying(robot) for robot in STARTS)):
         assert site.do(DESK, commands, "made") == 0, site.told()
     for robot, (x, y) in STARTS.items():
-        site.start(robot, f"exec python3 {ROOT}/test/dds/base.py {robot} {x} {y} track", f"{robot}_base")
+        site.start(robot, f"exec {ON_BOARD} python3 {ROOT}/test/dds/base.py {robot} {x} {y} track", f"{robot}_base")
         site.start(robot, started(), robot)
 
     def ready() -> bool:

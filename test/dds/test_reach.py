@@ -12,10 +12,11 @@ import pytest
 from dds.lab import LabError
 from experiments.links import DESK, PATIENCE_S, SCRIPTS, WiredFleet, wired
 
-from swarm_consensus.ros.environment import VISITOR, profile_variable
+from swarm_consensus.ros.environment import VISITOR, on_board_variables, profile_variable
 
 Wire = Callable[..., WiredFleet]
 ROBOT = "10.77.0.1"
+EXPOSED = "any computer on the network can command the vehicle through /r0/base"
 # It waits for the base, whose driver has ROS's default settings, and gives the robot's node as long again and 2 s.
 STRANGER = """
 import json, os, time, rclpy
@@ -50,8 +51,16 @@ def wire(tmp_path: Path) -> Iterator[Wire]:
         yield make
 
 
-def start_usual_base(fleet: WiredFleet) -> None:
-    fleet.launch("r0", "r0_base", [str(SCRIPTS / "base.py"), "r0", "0", "0", str(fleet.folder / "r0.track")])
+def start_base(fleet: WiredFleet, **variables: str) -> None:
+    """Start the base's driver, by default with the settings of a ROS distribution."""
+    words = [str(SCRIPTS / "base.py"), "r0", "0", "0", str(fleet.folder / "r0.track")]
+    fleet.launch("r0", "r0_base", words, **variables)
+
+
+def restart_base(fleet: WiredFleet, **variables: str) -> None:
+    fleet.processes["r0_base"].terminate()
+    fleet.processes["r0_base"].wait()
+    start_base(fleet, **variables)
 
 
 def travelled(fleet: WiredFleet) -> float:
@@ -66,20 +75,33 @@ def seen_by_a_stranger(fleet: WiredFleet) -> dict[str, object]:
 @pytest.mark.slow
 @pytest.mark.release_after(1)
 @pytest.mark.parametrize("link", ["dds", "udp"])
-def test_a_robot_drives_its_base_and_a_static_peer_reaches_none_of_its_nodes(wire: Wire, link: str) -> None:
+def test_a_static_peer_reaches_no_node_of_a_robot_which_drives_only_a_base_on_board(wire: Wire, link: str) -> None:
     fleet = wire(f"link:={link}")
-    start_usual_base(fleet)
+    start_base(fleet)
     fleet.launch("r0", "deadman", ["-m", "swarm_consensus.ros.drivers.deadman", "--ros-args", "-r", "__ns:=/r0"])
     fleet.start_node("r0", fleet.arguments)
-    fleet.moves()
+    fleet.says("r0", EXPOSED)
     assert seen_by_a_stranger(fleet) == {"nodes": [], "resume": None}
-    assert travelled(fleet) > 0.1
+    assert travelled(fleet) == 0.0
+    restart_base(fleet, **on_board_variables({}))
+    fleet.until(lambda: travelled(fleet) > 0.1)
+
+
+@pytest.mark.release
+def test_a_moving_robot_stops_if_its_driver_restarts_with_the_discovery_range_localhost(wire: Wire) -> None:
+    fleet = wire()
+    fleet.start("r0")
+    fleet.moves()
+    restart_base(fleet, ROS_AUTOMATIC_DISCOVERY_RANGE="LOCALHOST")
+    fleet.says("r0", EXPOSED)
+    assert fleet.swarm("preflight", fleet.world) == 1
+    assert "on_board.launch.py" in (fleet.folder / "desk.log").read_text()
 
 
 @pytest.mark.release
 def test_with_a_shared_graph_a_stranger_cannot_resume_a_robot(wire: Wire) -> None:
     fleet = wire("on_board:=false", armed=False)
-    start_usual_base(fleet)
+    start_base(fleet)
     fleet.start_node("r0", fleet.arguments)
     fleet.says("r0", "not armed")
     assert "needs a signed operator order" in seen_by_a_stranger(fleet)["resume"]
@@ -89,7 +111,7 @@ def test_with_a_shared_graph_a_stranger_cannot_resume_a_robot(wire: Wire) -> Non
 @pytest.mark.parametrize("first", ["base", "node"])
 def test_the_node_finds_its_base_if_only_one_of_them_started_before_the_network(wire: Wire, first: str) -> None:
     fleet = wire()
-    starts = {"base": lambda: start_usual_base(fleet), "node": lambda: fleet.start_node("r0", ())}
+    starts = {"base": lambda: start_base(fleet, **on_board_variables({})), "node": lambda: fleet.start_node("r0", ())}
     fleet.lab.address("r0", None)
     starts.pop(first)()
     fleet.until(lambda: (fleet.folder / "r0.track").exists() or fleet.watched("r0", "status"))
@@ -115,7 +137,7 @@ def test_the_desk_reads_the_log_and_the_journal_of_a_robot_on_board(wire: Wire, 
 @pytest.mark.release
 def test_a_simulation_does_not_reach_a_base_whatever_the_environment_says(wire: Wire) -> None:
     fleet = wire()
-    start_usual_base(fleet)
+    start_base(fleet)
     site, out = str(fleet.folder / "site.yaml"), str(fleet.folder / "run")
     run = ("run", site, "--pace", "realtime", "--physics", "kinematic", "--duration", "5", "--out", out)
     opening = {"ROS_STATIC_PEERS": ROBOT, profile_variable(): str(VISITOR)}

@@ -23,7 +23,7 @@ import pytest
 import shapely
 from dds.door_floor import ACCESS_POINT, COVERAGE, RADIUS, STARTS, Floor, world
 from dds.lab import SIDES, Lab, LabError
-from dds.machines import DESK, Site
+from dds.machines import DESK, ON_BOARD, Site
 from nav2 import import_nav2
 
 OFFICE = "office"
@@ -53,7 +53,7 @@ class TwoRooms:
         for row, name in enumerate(STARTS):
             (site.folder / name / "mission" / "local").write_text(finds_tf)
             rover = f"{sys.executable} {ROVER} {name} {row} {site.folder / 'floor'}"
-            site.start(name, f"{finds_tf} {here} && exec {rover}", f"rover_{name}")
+            site.start(name, f"{finds_tf} {here} && exec {ON_BOARD} {rover}", f"rover_{name}")
         for name in (OFFICE, *STARTS):
             site.start(name, "exec sh mission/start", name)
         site.start(OFFICE, f"export SWARM_GATEWAY_TOKEN={TOKEN} && exec sh station/gateway", "gateway")

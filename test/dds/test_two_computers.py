@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import math
 import re
-import shlex
 import shutil
 import time
 from collections.abc import Callable, Iterator
@@ -17,9 +16,8 @@ from pathlib import Path
 import pytest
 import yaml
 from dds.lab import Lab, LabError
-from dds.machines import DESK, PATIENCE_S, ROOT, Site
+from dds.machines import DESK, ON_BOARD, PATIENCE_S, ROOT, Site
 
-from swarm_consensus.ros.environment import on_board_variables
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import load
 
@@ -94,11 +92,10 @@ def test_no_wheel_turns_until_the_administrator_arms_and_one_command_halts_all(s
     (site.folder / DESK / "site.yaml").write_text(world)
     shutil.copytree(ROOT / "examples/maps", site.folder / DESK / "examples/maps")
     assert desk(command("swarm fleet make"), "make"), site.told()
-    on_board = " ".join(shlex.quote(f"{name}={value}") for name, value in on_board_variables({}).items())
     for robot, (x, y) in STARTS.items():
         shutil.copytree(site.folder / DESK / "fleet" / robot, site.folder / ROBOTS / robot)
         base = f"python3 {ROOT}/test/dds/base.py {robot} {x} {y} {robot}.track"
-        site.start(ROBOTS, f"exec env {DOMAIN} {on_board} {base}", f"{robot}_base")
+        site.start(ROBOTS, f"exec env {DOMAIN} {ON_BOARD} {base}", f"{robot}_base")
         site.start(ROBOTS, f"exec env {DOMAIN} sh {robot}/start", robot)
     until(lambda: desk(command("swarm preflight"), "preflight"))
 

@@ -22,7 +22,7 @@ from pathlib import Path
 import pytest
 import yaml
 from dds.lab import Lab, LabError
-from dds.machines import DESK, PATIENCE_S, ROOT, Site, nearest
+from dds.machines import DESK, ON_BOARD, PATIENCE_S, ROOT, Site, nearest
 
 from swarm_consensus.systems.tasks.deliveries.judge import WITHIN
 
@@ -138,7 +138,7 @@ def test_three_robots_deployed_by_the_readme_deliver_its_orders(site: Site, worl
     assert desk(" && ".join([command("swarm fleet make"), "swarm fleet check", *copies]), "made"), site.told()
     for robot, (x, y) in starts.items():
         base = f"python3 {ROOT}/test/dds/base.py {robot} {x} {y} track"
-        site.start(robot, f". {PREFIX}/setup.sh && exec {base}", f"{robot}_base")
+        site.start(robot, f". {PREFIX}/setup.sh && exec {ON_BOARD} {base}", f"{robot}_base")
         unit = (site.folder / robot / "mission/swarm.service").read_text()
         service = f"env RUNTIME_DIRECTORY=$HOME {re.findall('ExecStart=(.*)', unit)[0]}"
         site.start(robot, f"exec {service if robot == first else command('sh mission/start')}", robot)

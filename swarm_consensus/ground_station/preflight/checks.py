@@ -166,15 +166,15 @@ def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         taken = " and ".join(each.rpartition("/")[2] for each in measured.takers)
         text = f"cmd_vel is a {given}, but has subscribers for {taken}"
         yield Problem("commands", f"{text}: make sure that the driver takes a {given}, or set stamped", red=False)
-    yield from (Problem("commands", text) for text in command_conflicts(measured.rivals, measured.misread))
+    for text in command_conflicts(measured.rivals, measured.misread, measured.exposed):
+        yield Problem("commands", text)
 
 
-def command_conflicts(rivals: Iterable[str], misread: str) -> Iterator[str]:
+def command_conflicts(rivals: Iterable[str], misread: str, exposed: str) -> Iterator[str]:
     """Yield why the vehicle may not do what its node commands. The arguments are as in `Readiness`."""
     for rival in rivals:
         yield f"{rival} also commands the vehicle, past the safety filter: end it, or remap its cmd_vel to cmd_vel_in"
-    if misread:
-        yield misread
+    yield from filter(None, (misread, exposed))
 
 
 def _battery(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:

@@ -107,6 +107,7 @@ class Readiness(msgspec.Struct, frozen=True):
     gnss_time: GnssTime | None = None  # None: no driver reports it
     speed_warning: str = ""  # how assumed brakes concern its speed limit
     misread: str = ""  # why the driver may read the commands in another frame
+    exposed: str = ""  # which subscriber of the command topic other computers can reach, and the repair
 
 
 encode = msgspec.json.Encoder().encode

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Iterable
+from functools import partial
 from typing import Any
 
 from rclpy.node import Node
@@ -16,7 +17,7 @@ from rclpy.node import Node
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.drivers import deadman
 from swarm_consensus.ros.environment import SIM_NETWORK
-from swarm_consensus.ros.ports import participant_count
+from swarm_consensus.ros.ports import OF_EACH_PARTICIPANT, participant_count
 from swarm_consensus.ros.robot.commands import UNNAMED, is_observer, node_of
 
 VARIABLE = "SWARM_SIM_SUBSCRIBERS"  # names of further nodes that may subscribe, comma-separated
@@ -24,7 +25,6 @@ DISCOVERY_S = 4.0  # at most, to discover the programs that already run; Fast DD
 SETTLE_S = 0.3  # from a participant's first endpoint to its last
 NAMING_S = 10.0  # for the name of a subscriber's node, which arrives after the subscriber; a plain DDS reader has none
 _POLL_S = 0.01
-_OF_EACH = "ros_discovery_info"  # a topic that each participant of ROS publishes
 _SIMULATORS = ("world", "gazebo_bridge", "ros_gz_bridge", deadman.NAME)
 
 
@@ -43,7 +43,8 @@ def _await_discovery(node: Node) -> None:
         return
     count, until = participant_count(node.context.get_domain_id()), time.monotonic() + DISCOVERY_S
     if count > 1:
-        while len(node.get_publishers_info_by_topic(_OF_EACH, no_mangle=True)) < count and time.monotonic() < until:
+        discovered = partial(node.get_publishers_info_by_topic, OF_EACH_PARTICIPANT, no_mangle=True)
+        while len(discovered()) < count and time.monotonic() < until:
             time.sleep(_POLL_S)
         time.sleep(SETTLE_S)
 

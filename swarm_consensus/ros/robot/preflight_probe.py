@@ -45,6 +45,7 @@ from swarm_consensus.ros.reports import compress
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.command_watch import CommandWatch
 from swarm_consensus.ros.robot.commands import driver_types
+from swarm_consensus.ros.robot.driver_exposure import DriverExposure
 from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import read_numbers
@@ -72,6 +73,7 @@ class PreflightProbe:
     It also measures while a station asks `reports` for it, and sends the measurements there.
     `frames` supplies the transforms that the odometry uses. With an `emulator`, it measures the real network, but
     reports only the senders whose frames reach the agent. `nav2` is the node's client, if Nav2 drives the robot.
+    With `on_board`, a driver that other computers can reach is a conflict.
     """
 
     def __init__(
@@ -90,6 +92,7 @@ class PreflightProbe:
         frames: RobotFrames | None = None,
         emulator: RadioEmulator | None = None,
         nav2: Nav2Client | None = None,
+        on_board: bool = False,
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
         self._name, self._scans, self._longest_tick, self._reports = params.robot, scans, longest_tick, reports
@@ -114,6 +117,7 @@ class PreflightProbe:
         self._ready = False
         self._commands = node.resolve_topic_name("cmd_vel")
         self._watch = CommandWatch(node, self._commands, params.cmd_vel_frame in WORLDS, steady)
+        self._exposure = DriverExposure(node, self._commands, steady) if on_board else None
         self._publisher = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
         agent.unready = FIRST
         self._subscribe()
@@ -147,7 +151,8 @@ class PreflightProbe:
         if self._battery_due is None and self._node.count_publishers(self._battery_topic):
             self._battery_due = self._steady() + BATTERY_WAIT_S
         if self._ready:
-            self._agent.unready = next(command_conflicts(self._watch.rivals(), self._watch.frame_fault()), "")
+            conflicts = command_conflicts(self._watch.rivals(), self._watch.frame_fault(), self._exposed())
+            self._agent.unready = next(conflicts, "")
         if not self._subscriptions:
             if subscribed:
                 self._subscribe()
@@ -163,6 +168,9 @@ class PreflightProbe:
             self._publish(measured)
         if self._ready and not subscribed and not early:
             self._unsubscribe()
+
+    def _exposed(self) -> str:
+        return "" if self._exposure is None else self._exposure.fault()
 
     def _measured(self) -> Readiness:
         node, agent = self._node, self._agent
@@ -192,6 +200,7 @@ class PreflightProbe:
             takers=tuple(sorted(set(driver_types(node, self._commands)))),
             rivals=self._watch.rivals(),
             misread=self._watch.frame_fault(),
+            exposed=self._exposed(),
             charge=self._charge,
             battery_pending=self._battery_due is not None and self._steady() < self._battery_due,
             driver=self._driver,

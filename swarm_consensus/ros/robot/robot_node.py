@@ -93,7 +93,13 @@ from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.confinement import node_session
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.early_parameters import early_parameters
-from swarm_consensus.ros.environment import frames_leave, multicast_warning, robot_environment, shared_memory_warning
+from swarm_consensus.ros.environment import (
+    frames_leave,
+    is_bound_to_loopback,
+    multicast_warning,
+    robot_environment,
+    shared_memory_warning,
+)
 from swarm_consensus.ros.executor import EventLoop, run_main
 from swarm_consensus.ros.guarded_node import GuardedNode
 from swarm_consensus.ros.link.radio_link import AIR, OWN_TOPICS, RadioLink
@@ -756,6 +762,7 @@ def _serve(params: RobotParameters, given: Mapping[str, Any]) -> None:
             reports=node.reports,
             emulator=node.emulator,
             nav2=node.nav2,
+            on_board=reach_of(given) is GraphReach.ON_BOARD and is_bound_to_loopback(),
         )
         if model.dims == 2 and not agent.config.is_computer and (text := shared_memory_warning()):
             node.get_logger().warning(text)
