@@ -26,10 +26,10 @@ class LabSite(Site):
         with (home / "ws/venv/bin/activate").open("a") as file:
             file.write(f'PYTHONPATH="$PYTHONPATH:{ROOT}/test:{os.environ.get("PYTHONPATH", ROOT)}"\n')
 
-    def start_vehicles(self, kind: str, starts: Mapping[str, Sequence[float]], variables: str = "") -> None:
+    def start_vehicles(self, kind: str, starts: Mapping[str, Sequence[float]], prefix: str = "") -> None:
         places = " ".join(":".join(map(str, (name, *start))) for name, start in starts.items())
         program = f"{sys.executable} {ROOT}/test/dds/lab_vehicles.py"
-        self.start(DESK, f"FASTDDS_BUILTIN_TRANSPORTS=UDPv4 {variables} exec {program} {kind} {places}", "vehicles")
+        self.start(DESK, f"FASTDDS_BUILTIN_TRANSPORTS=UDPv4 exec {prefix} {program} {kind} {places}", "vehicles")
         self.until(lambda: len(self.positions()) > 0)
 
     def positions(self) -> np.ndarray:

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 import yaml
 from dds.lab_site import lab_site
-from dds.machines import DESK, ROOT
+from dds.machines import DESK, ON_BOARD, ROOT
 
 from swarm_consensus.flight_record.reader import read_sessions
 from swarm_consensus.network.frame import decode
@@ -53,7 +53,7 @@ def test_the_tutorials_law_forms_its_shape_and_the_records_replay(link: str, tmp
         (desk / "paper/agree.yaml").write_text(yaml.safe_dump(world))
         make = f"swarm fleet make paper/agree.yaml link:={link} && rm -r paper && swarm fleet check"
         assert site.do(DESK, make, "make") == 0, site.told()
-        site.start_vehicles("ideal", starts, "ROS_AUTOMATIC_DISCOVERY_RANGE=LOCALHOST" * (link == "udp"))
+        site.start_vehicles("ideal", starts, ON_BOARD)
         for robot in starts:
             site.start(DESK, f"exec sh fleet/{robot}/start", robot)
         said = site.until_passes("cd fleet/ground-station; swarm preflight world.yaml", "preflight")
