@@ -24,7 +24,7 @@ VARIABLE = "SWARM_SIM_SUBSCRIBERS"  # names of further nodes that may subscribe,
 DISCOVERY_S = 4.0  # at most, to discover the programs that already run; Fast DDS announces them every 3 s
 SETTLE_S = 0.3  # from a participant's first endpoint to its last
 NAMING_S = 10.0  # for the name of a subscriber's node, which arrives after the subscriber; a plain DDS reader has none
-_POLL_S = 0.01
+POLL_S = 0.01  # between two readings of the graph, while waiting for it
 _SIMULATORS = ("world", "gazebo_bridge", "ros_gz_bridge", deadman.NAME)
 
 
@@ -32,7 +32,10 @@ def refuse_foreign_subscribers(node: Node, topics: Iterable[str]) -> None:
     """Raise `SwarmError` if a driver may subscribe to one of the topics. Call this when the node is new."""
     _await_discovery(node)
     for topic in topics:
-        if problem := _problem(node, topic):
+        until = time.monotonic() + NAMING_S
+        while (problem := _problem(node, topic, until)) is None:
+            time.sleep(POLL_S)
+        if problem:
             raise SwarmError(problem)
 
 
@@ -45,7 +48,7 @@ def _await_discovery(node: Node) -> None:
     if count > 1:
         discovered = partial(node.get_publishers_info_by_topic, OF_EACH_PARTICIPANT, no_mangle=True)
         while len(discovered()) < count and time.monotonic() < until:
-            time.sleep(_POLL_S)
+            time.sleep(POLL_S)
         time.sleep(SETTLE_S)
 
 
@@ -56,27 +59,36 @@ class SubscriberGuard:
         self._node = node
         self._topic = topic
         self._checked: tuple[Any, int] = (None, 0)  # the publisher, and how many subscribers it had
+        self._until: float | None = None  # s, monotonic, when the wait for a name ends; None while there is no wait
 
-    def problem(self, publisher: Any) -> str:
-        """Return why the robot must not publish, or ''. The graph is read only if the subscribers have changed."""
+    def problem(self, publisher: Any) -> str | None:
+        """Return why the robot must not publish, '' if it may, or None while a subscriber waits for its name.
+
+        It does not block, and reads the graph only if the subscribers have changed.
+        """
         found = (publisher, 0 if publisher is None else publisher.get_subscription_count())
-        if found != self._checked and (problem := _problem(self._node, self._topic)):
-            return problem
-        self._checked = found
-        return ""
+        if found == self._checked and self._until is None:
+            return ""
+        if self._until is None:
+            self._until = time.monotonic() + NAMING_S
+        problem = _problem(self._node, self._topic, self._until)
+        if problem == "":
+            self._checked = found
+            self._until = None
+        return problem
 
 
-def _problem(node: Node, topic: str) -> str:
-    """Return the refusal of the first subscriber that may be a driver, or ''."""
-    until = time.monotonic() + NAMING_S
+def _problem(node: Node, topic: str, until: float) -> str | None:
+    """Return the refusal of the first subscriber that may be a driver, or ''.
+
+    Before `until`, in s on the monotonic clock, return None if a name that decides it is not yet known.
+    """
     allowed = {*_SIMULATORS, *os.environ.get(VARIABLE, "").replace(",", " ").split()}
-    while True:
-        subscribers = node.get_subscriptions_info_by_topic(topic)
-        unknown = [each for each in subscribers if each.node_name not in allowed and not is_observer(each)]
-        clocks = node.get_publishers_info_by_topic("/clock") if unknown else []
-        if all(each.node_name != UNNAMED for each in (*unknown, *clocks)) or time.monotonic() >= until:
-            break
-        time.sleep(_POLL_S)
+    subscribers = node.get_subscriptions_info_by_topic(topic)
+    unknown = [each for each in subscribers if each.node_name not in allowed and not is_observer(each)]
+    clocks = node.get_publishers_info_by_topic("/clock") if unknown else []
+    if any(each.node_name == UNNAMED for each in (*unknown, *clocks)) and time.monotonic() < until:
+        return None
     simulators = {node_of(each) for each in clocks if each.node_name != UNNAMED}
     for each in unknown:
         if node_of(each) not in simulators:

@@ -110,7 +110,7 @@ from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
 from swarm_consensus.ros.reach import GraphReach, exposure_warning, reach_of, with_link_default
 from swarm_consensus.ros.reports import status_to_report
 from swarm_consensus.ros.robot.commands import CommandPublisher
-from swarm_consensus.ros.robot.foreign_subscribers import SubscriberGuard
+from swarm_consensus.ros.robot.foreign_subscribers import POLL_S, SubscriberGuard
 from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.inputs import (
     DEFAULT_DRIVERS,
@@ -206,6 +206,8 @@ class RobotNode(GuardedNode):
 
     emulator: RadioEmulator | None = None  # set by `emulate`
     _guard: SubscriberGuard | None = None  # set by `shun_vehicles`
+    _postponed: TickInput | None = None  # in lockstep, until the guard knows the names of the subscribers
+    _retries: Any = None  # the timer of that tick
 
     def __init__(
         self,
@@ -417,17 +419,34 @@ class RobotNode(GuardedNode):
             self.get_logger().warning(text, once=True)
             self.on_left()
 
-    def _is_refused(self) -> bool:
-        publisher = self._commands.publisher
-        if self._guard is None or not self._wants(publisher) or not (problem := self._guard.problem(publisher)):
-            return False
-        self.stop()  # the last command may have reached that subscriber
-        self.on_refusal(SwarmError(problem))
-        return True
-
     def _tick(self, tick_input: TickInput) -> None:
-        if self._is_refused():  # also before the status, which arms a drone
-            return
+        """Run a tick, unless a real vehicle may get a simulated robot's command or its status, which arms a drone."""
+        publisher = self._commands.publisher
+        problem = self._guard.problem(publisher) if self._guard is not None and self._wants(publisher) else ""
+        if problem == "":
+            self._run_tick(tick_input)
+        elif problem is None and not self._real:
+            self._postpone(tick_input)
+        else:
+            self.stop()  # the last command may have reached that subscriber
+            if problem is not None:
+                self.on_refusal(SwarmError(problem))
+
+    def _postpone(self, tick_input: TickInput) -> None:
+        """Try a lockstep tick again shortly. The simulator waits for it, so the delay changes no result."""
+        self._postponed = tick_input
+        if self._retries is None:
+            self._retries = self.create_timer(POLL_S, self._retry, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        self._retries.reset()
+
+    def _retry(self) -> None:
+        self._retries.cancel()
+        tick_input = self._postponed
+        self._postponed = None
+        if tick_input is not None:
+            self._tick(tick_input)
+
+    def _run_tick(self, tick_input: TickInput) -> None:
         began = time.monotonic()
         if tick_input.odometry is not None:
             self._heading = heading_of(tick_input.odometry.orientation)
