@@ -19,6 +19,7 @@ import shapely
 
 from experiments.links import LINKS, SCRIPTS, WiredFleet, wired
 from experiments.nav2_site import DOOR, RADIUS, SLOW_ZONE, STARTS, WALLS, nav2_site
+from swarm_consensus.ros.environment import on_board_variables
 
 EXECUTOR = SCRIPTS.parents[1] / "examples" / "task_executor.py"
 ROBOT = SCRIPTS / "nav2_robot"
@@ -39,7 +40,7 @@ class Nav2Fleet:
     def start(self, name: str) -> None:
         """Start all of a robot but its Nav2."""
         fleet, place = self.wired, [*map(str, STARTS[name]), str(self.wired.folder / f"{name}.track")]
-        fleet.launch(name, f"{name}_base", [str(ROBOT / "rover.py"), name, *place], **LOCAL)
+        fleet.launch(name, f"{name}_base", [str(ROBOT / "rover.py"), name, *place], **on_board_variables({}))
         fleet.launch(name, f"executor_{name}", [str(EXECUTOR), name], **LOCAL)
         fleet.start_node(name, fleet.arguments)
 
