@@ -73,7 +73,7 @@ class PreflightProbe:
     It also measures while a station asks `reports` for it, and sends the measurements there.
     `frames` supplies the transforms that the odometry uses. With an `emulator`, it measures the real network, but
     reports only the senders whose frames reach the agent. `nav2` is the node's client, if Nav2 drives the robot.
-    With `on_board`, a driver that other computers can reach is a conflict.
+    With `on_board`, a driver that other computers can reach is a conflict, except in `simulated` time.
     """
 
     def __init__(
@@ -117,7 +117,7 @@ class PreflightProbe:
         self._ready = False
         self._commands = node.resolve_topic_name("cmd_vel")
         self._watch = CommandWatch(node, self._commands, params.cmd_vel_frame in WORLDS, steady)
-        self._exposure = DriverExposure(node, self._commands, steady) if on_board else None
+        self._exposure = DriverExposure(node, self._commands, steady) if on_board and not simulated else None
         self._publisher = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
         agent.unready = FIRST
         self._subscribe()
