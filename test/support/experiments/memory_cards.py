@@ -9,7 +9,7 @@ import contextlib
 import io
 import math
 import tempfile
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from pathlib import Path
 
@@ -90,7 +90,7 @@ def _test_shots(random: np.random.Generator, time: float, direction: int) -> lis
     """Return the times of shots on the ground, before (-1) or after (1) a flight's first or last picture."""
     count = random.choice([0, 0, 0, 1, 1, 2, 3, 6])
     waits = [random.uniform(8.0, 240.0), *(1.0 + random.exponential(6.0, 5))]
-    return (time + direction * np.cumsum(waits)[:count]).tolist()
+    return [time + direction * float(wait) for wait in np.cumsum(waits)[:count]]
 
 
 def _files_lost(random: np.random.Generator, count: int, rate: float) -> np.ndarray:
@@ -117,7 +117,9 @@ def generated(seed: int) -> Card:
     interval = max(round(2.0 * interval) / 2.0, 0.5) if random.random() < 0.3 else interval
     misfires, lost, unconfirmed = (random.choice([0.0, random.uniform(0.0, most)]) for most in (0.05, 0.05, 0.02))
     has_feedback = random.random() < 0.5  # then a misfire has no row
-    times, exposures, plans = [], [], []  # an exposure is its true time, its picture and its flight
+    times: list[float] = []
+    exposures: list[tuple[float, int | None, int]] = []  # the true time, the picture and the flight of each
+    plans: list[Plan] = []
     start = first_start = 1.78e9 + random.uniform(0.0, 1e7)
     for flight in range(random.choice([1, 1, 2, 2, 3, 4, 5])):
         plans.append(plans[-1] if plans and random.random() < 0.3 else _plan(random, kind, interval, is_exact))
@@ -161,6 +163,41 @@ def _written(random: np.random.Generator, exposures: list[tuple[float, int | Non
         shots.append(Shot(f"{folder}DSC{number % 9999 + 1:05d}.JPG", stamp, picture))
         number += 1
     return sorted(shots, key=lambda shot: shot.name)
+
+
+def stepped(seed: int) -> tuple[Card, bool]:
+    """Return a card of one flight during which the clock steps once, and whether a missing file may hide the step.
+
+    Three in ten flights have at most 12 pictures, and as many lack the file at the step. A step by as many intervals
+    as files are missing at it, or at an end of the flight, gives the times of a card without a step that lacks others.
+    """
+    random = np.random.default_rng(seed)
+    kind = "corridor" if random.random() < 0.25 else "field"
+    interval = float(np.exp(random.uniform(math.log(0.6), math.log(5.0))))
+    plan = _plan(random, kind, interval, random.random() < 0.25)
+    plan = replace(plan, lanes=[max(plan.lanes[0], 3), *plan.lanes[1:]])
+    times = _flown(random, plan, 1.78e9)[: random.integers(3, 13) if random.random() < 0.3 else 120]
+    first = random.integers(len(times))
+    intervals = random.choice([-1, 1]) * random.choice([1, 2, 3, random.integers(4, 13)])
+    step = random.choice(
+        [interval * intervals, random.uniform(-8.0, 8.0), random.uniform(-60.0, 60.0)], p=[0.5, 0.4, 0.1]
+    )
+    is_lost = random.random(len(times)) < random.choice([0.0, 0.02])
+    is_lost[first] = random.random() < 0.3
+    exposures: list[tuple[float, int | None]] = [(time, k) for k, time in enumerate(times) if not is_lost[k]]
+    exposures += [(time, None) for time in _test_shots(random, times[0], -1) + _test_shots(random, times[-1], 1)]
+    offset = random.uniform(-300.0, 300.0)
+    jitter = random.choice([0.005, 0.02, 0.05, 0.1])
+    digits = random.choice([0, 2])
+    shots = []
+    for number, (time, picture) in enumerate(sorted(exposures, key=lambda each: each[0])):
+        reading = time + offset + step * (time >= times[first]) + random.normal(0.0, jitter)
+        second, part = divmod(round(1000.0 * reading), 1000)
+        shots.append(Shot(f"DSC{number + 1:05d}.JPG", (second, f"{part:03d}"[:digits]), picture))
+    sides = (is_lost, is_lost[::-1], is_lost[first:], is_lost[:first][::-1])
+    missing = sum(int(side.cumprod().sum()) for side in sides)
+    is_hidden = any(abs(abs(step) - k * interval) < (0.5 if digits else 1.0) for k in range(1, missing + 1))
+    return Card(kind, times, shots), is_hidden
 
 
 def sized(images: int, per_flight: int, seed: int = 0) -> Card:

@@ -129,6 +129,8 @@ FIELD = lanes(100.0)
 # Cards with triggers about 1 s apart or less, or with a repetition of a flight that is short or mostly missing.
 # In the last two, test shots fit a flight of two pictures, and each flight fits the images of an earlier one.
 HARD = (104, 158, 323, 642, 848, 1460, 6442, 6978, 101587, 500578, 500706)
+# Two short flights in which a step back resembles a wrap of the file numbers, and a step that splits a flight.
+HARD_STEPS = (1877, 2371, 4880)
 
 
 @pytest.mark.parametrize(
@@ -189,10 +191,10 @@ def test_clock_that_drifts_by_half_an_interval_during_a_flight_is_followed():
     assert errors(card_of(times, exposures, lambda time: f"{int(100 * (time % 1)):02d}")) == (0, 0)
 
 
-def test_flight_during_which_a_clock_is_set_is_left_out():
+def test_images_on_one_side_of_a_step_of_the_clock_are_left_out():
     times = lanes(100.0, turns=(9.4, 10.1, 12.8, 8.0, 11.0, 9.0))
     exposures = exposed(times[:56]) + exposed(times[56:], 0.4 + 2.3, 56)
-    assert errors(card_of(times, exposures)) == (0, len(times))
+    assert errors(card_of(times, exposures)) == (0, len(times) - 56)
 
 
 def test_images_of_the_last_lane_are_left_out_if_the_clock_gains_one_interval_in_it():
@@ -214,6 +216,45 @@ def test_end_of_a_flight_after_a_step_of_the_clock_is_not_taken_for_its_beginnin
     times = lanes(100.0, 3.55, turns=(15.3, 15.9, 15.1, 15.6, 15.2, 15.8), pictures=11)
     for first in (26, 33, 37, 41):
         assert errors(card_of(times, exposed(times[:first]) + exposed(times[first:], 6.3, first)))[0] == 0, first
+
+
+@pytest.mark.parametrize("intervals", [-10, -4, -2, -1, 1, 2, 4])
+@pytest.mark.parametrize("pictures", [6, 10, 12])
+def test_step_of_the_clock_in_a_short_flight_gives_no_wrong_position(pictures, intervals):
+    times = CORRIDOR[:pictures]
+    for first in (1, pictures // 2, pictures - 1):
+        exposures = exposed(times[:first]) + exposed(times[first:], 0.4 + 2.5 * intervals, first)
+        assert errors(card_of(times, exposures))[0] == 0, first
+
+
+@pytest.mark.parametrize("intervals", [-5, -2, 1, 2, 5])
+def test_step_of_the_clock_at_a_missing_file_gives_no_wrong_position(intervals):
+    exposures = exposed(FIELD[:47]) + exposed(FIELD[48:], 0.4 + 2.3 * intervals, 48)
+    assert errors(card_of(FIELD, exposures))[0] == 0
+
+
+def test_step_back_by_one_interval_at_a_missing_file_gives_the_card_that_lacks_its_last_file():
+    """No matcher can tell these cards apart, which is the limit that the specification states."""
+    stepped = card_of(FIELD, exposed(FIELD[:47], 0.45) + exposed(FIELD[48:], 0.45 - 2.3, 48))
+    ordinary = card_of(FIELD, exposed(FIELD[:-1], 0.45))
+    assert [shot.stamp for shot in stepped.shots] == [shot.stamp for shot in ordinary.shots]
+    assert errors(ordinary) == (0, 0)
+
+
+def test_second_half_of_a_flight_is_not_taken_for_the_first_after_a_step_of_over_a_minute():
+    times = lanes(100.0, 4.1, turns=(9.6, 9.8, 9.4), pictures=20)
+    assert errors(card_of(times, exposed(times[:39]) + exposed(times[39:], 62.0, 39)))[0] == 0
+
+
+@pytest.mark.parametrize(
+    "seeds",
+    [HARD_STEPS, pytest.param(range(40), marks=pytest.mark.slow), pytest.param(range(2000), marks=pytest.mark.release)],
+)
+def test_no_generated_step_that_the_times_can_reveal_gives_a_wrong_position(seeds):
+    generated = {seed: memory_cards.stepped(seed) for seed in seeds}
+    cards = {seed: card for seed, (card, is_hidden) in generated.items() if not is_hidden}
+    assert len(cards) > 0.8 * len(seeds)
+    assert not [seed for seed, card in cards.items() if errors(card)[0]]
 
 
 def test_repetition_of_the_flight_does_not_win_by_having_no_missing_files():

@@ -1,12 +1,13 @@
 """Pairs the triggers of one flight with images, and fits the camera's clock to the pairs.
 
 An image's time is the clock's reading at its trigger plus a jitter, cut off at the clock's resolution. The jitter is
-normal, apart from a few late or early exposures. Evidence is the natural logarithm of a likelihood ratio.
+normal, apart from a few late or early exposures. The clock has an offset, a drift and at most one step. Evidence is the
+natural logarithm of a likelihood ratio.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cache
 
@@ -14,7 +15,7 @@ import numpy as np
 from scipy.special import ndtr
 
 from swarm_consensus.systems.tasks.surveys.geotagging.clock_search import Clock, usual_interval
-from swarm_consensus.systems.tasks.surveys.geotagging.image_times import RESOLUTIONS, ImageTimes, Indices
+from swarm_consensus.systems.tasks.surveys.geotagging.image_times import PAUSE_S, RESOLUTIONS, ImageTimes, Indices
 from swarm_consensus.utilities.arrays import Array
 
 PAIR = 8.0  # evidence for a pair, against a missing file together with an image that has no picture
@@ -26,9 +27,12 @@ _UNLIKELY = -3.0  # a pair whose residual has a lower log density is not trusted
 _USUAL_DRIFT = 1e-4  # s/s
 _CELL_S, _CELLS = 0.005, 400  # of the table of densities
 _ROUNDS = 5
-_STEPS_S = np.linspace(-6.0, 6.0, 49)  # of a clock during a flight
-_SHIFTS = np.array([-3, -2, -1, 1, 2, 3])  # further steps, in intervals: these leave most times on a trigger
-_STEP, _CLEAR_STEP = 0.4 * PAIR, 1.75 * PAIR  # evidence for one: of a further pair, and of two
+_STEP = 10.0  # evidence against a step of the clock: one further pair makes a step possible, and none does not
+_STEP_S = 6.0  # a step up to this size is always searched
+_STEP_INTERVALS = 3.2  # so is one up to this many intervals
+_OFFSETS = 60  # that are tried on each side of a fit's own
+_MOST_PAIRS = 400_000  # within reach of a step, in one flight; bounds the time and the memory
+_STATED = 100.0  # evidence of a pair that the user has stated
 _AROUND = np.array([(shift, drift) for shift in (0, -1, 1, -2, 2) for drift in (0, -1, 1, -2, 2)]).T  # steps
 
 
@@ -49,6 +53,11 @@ class Fit:
         """Whether each residual is one that the jitter explains."""
         return self.densities > _UNLIKELY
 
+    @property
+    def likely_pairs(self) -> set[tuple[int, int]]:
+        """The picture and the image of each pair with such a residual."""
+        return set(zip(self.pictures[self.is_likely].tolist(), self.images[self.is_likely].tolist(), strict=True))
+
 
 def fit_clocks(triggers: Array, card: ImageTimes, clocks: Iterable[Clock], stated: tuple[int, int] | None) -> list[Fit]:
     """Return a fit for each pairing that these approximate clocks lead to, and for those beside the best.
@@ -62,7 +71,7 @@ def fit_clocks(triggers: Array, card: ImageTimes, clocks: Iterable[Clock], state
         for start in clocks:
             clock, jitter = start, len(_JITTERS_S) - (1 if best is None else 3)
             for _ in range(_ROUNDS):
-                pictures, images, gains = _possible_pairs(triggers, card, clock, jitter)
+                pictures, images, gains = _near_pairs(triggers, card, clock, jitter)
                 chosen = _best_chain(pictures, images, gains)
                 pictures, images = pictures[chosen], images[chosen]
                 if not len(chosen) or (pairing := pictures.tobytes() + images.tobytes()) in fits:
@@ -80,64 +89,97 @@ def fit_clocks(triggers: Array, card: ImageTimes, clocks: Iterable[Clock], state
     return list(fits.values())
 
 
-def certain_pairs(triggers: Array, card: ImageTimes, fit: Fit, margin: float) -> set[tuple[int, int]]:
-    """Return the pairs of picture and image for which any other partner has less evidence by a margin."""
-    # The table lacks a trigger whose confirmation was lost, but its image may exist.
+def possible_pairs(
+    triggers: Array, card: ImageTimes, fit: Fit, margin: float, stated: tuple[int, int] | None
+) -> set[tuple[int, int]]:
+    """Return the pairs of picture and image of every explanation that is within a margin of the best one.
+
+    An explanation pairs images in the order of their files with ascending pictures. Its clock is the fit's, or has one
+    offset before a step and another after it. A negative picture stands for a trigger that the table lacks.
+    The result is empty if the flight has too many pairs to search.
+    """
+    reach = _largest_step(triggers, card, fit)
+    every, numbers = _with_unlisted(triggers)
+    expected = fit.clock.reading(every)
+    near = reach + 0.5 + _REACH_S
+    images = card.as_taken(card.during(expected, near))
+    # Each image has a band of pictures within its reach, and the bands ascend.
+    first = np.minimum.accumulate(expected.searchsorted(card.times[images] - near)[::-1])[::-1]
+    width = int((expected.searchsorted(card.times[images] + near) - first).max())
+    if width * len(images) > _MOST_PAIRS:
+        return set()
+    bands = first[:, None] + np.arange(width)
+    expected = np.pad(expected, (0, width), constant_values=np.inf)[bands]
+    pictures = np.pad(numbers, (0, width))[bands]
+    priors = np.where(pictures < 0, PAIR - _UNLISTED, PAIR)
+    if stated:
+        priors[(pictures == stated[0]) & (images[:, None] == stated[1])] = _STATED
+    offsets = np.linspace(-reach, reach, 2 * _OFFSETS + 1)
+    gains = []
+    for image, residuals, prior in zip(images, card.times[images, None] - expected, priors, strict=True):
+        # Each offset stands for all that are nearest to it, which also allows for the error of the fit itself.
+        least = np.maximum(np.abs(residuals[:, None] - offsets) - 0.5 * reach / _OFFSETS, 0.0)
+        gain = prior[:, None] + _densities()[fit.jitter].take(_cells(least, card.resolution[image]))
+        gain[least > 0.5 * RESOLUTIONS[card.resolution[image]] + _REACH_S] = -np.inf
+        gains.append(gain.astype(np.float32))
+    totals = _explanations(gains, first)
+    rows, columns = np.nonzero(totals > totals.max() - margin)
+    return set(zip(pictures[rows, columns].tolist(), images[rows].tolist(), strict=True))
+
+
+def _largest_step(triggers: Array, card: ImageTimes, fit: Fit) -> float:
+    """Return the largest step that a fit may hide, s.
+
+    Each interval of a step leaves an image without a partner, or shows as a fall from one file's time to the next.
+    """
+    images = card.during(fit.clock.reading(triggers), PAUSE_S)
+    unpaired = card.times[np.setdiff1d(images, fit.images[fit.is_likely])]
+    together = (unpaired.searchsorted(unpaired + PAUSE_S) - np.arange(len(unpaired))).max(initial=0)
+    fall = -np.diff(card.times[card.as_taken(fit.images)]).min(initial=0.0)
+    interval = usual_interval(triggers)
+    return float(max(_STEP_S, _STEP_INTERVALS * interval) + together * interval + fall)
+
+
+def _with_unlisted(triggers: Array) -> tuple[Array, Indices]:
+    """Add the triggers whose confirmations may be lost. Return all times, and their indices; negative if added."""
     gaps = np.diff(triggers)
     unlisted = np.rint(gaps / max(usual_interval(triggers), _CELL_S)).astype(int) - 1
     after = np.flatnonzero((unlisted > 0) & (unlisted <= 2))
     step = gaps[after] / (unlisted[after] + 1)
     every = np.concatenate([triggers, triggers[after] + step, (triggers[after + 1] - step)[unlisted[after] == 2]])
     order = every.argsort(kind="stable")
-    # A wider jitter allows for the error of the fit itself.
-    pictures, images, gains = _possible_pairs(every[order], card, fit.clock, min(fit.jitter + 1, len(_JITTERS_S) - 1))
-    gains -= _UNLISTED * (order[pictures] >= len(triggers))
-    totals = _chains(pictures, images, gains)[0] + _chains(-pictures[::-1], -images[::-1], gains[::-1])[0][::-1] - gains
-    is_possible = totals > totals.max(initial=0.0) - margin
-    pictures, images = order[pictures[is_possible]], images[is_possible]
-    is_alone = (np.bincount(pictures)[pictures] == 1) & (np.bincount(images)[images] == 1) & card.is_ordered[images]
-    likely = zip(fit.pictures[fit.is_likely].tolist(), fit.images[fit.is_likely].tolist(), strict=True)
-    return set(likely) & set(zip(pictures[is_alone].tolist(), images[is_alone].tolist(), strict=True))
+    return every[order], np.where(order < len(triggers), order, -order)
 
 
-def beyond_a_step(triggers: Array, card: ImageTimes, fit: Fit) -> set[int]:
-    """Return the first or the last images of a flight if they fit better to another offset, as if a clock had been set.
+def _explanations(gains: list[Array], first: Indices) -> Array:
+    """Return the evidence of the best explanation with each pair, shape (images, band).
 
-    If they fit clearly better, or the file numbers show a step back, the whole flight is in doubt.
+    `gains` has the evidence of each image's pairs, shape (band, offsets), and `first` the first picture of its band.
     """
-    interval, expected = usual_interval(triggers), fit.clock.reading(triggers)
-    shifts = interval * _SHIFTS
-    reach = max(_STEPS_S[-1], shifts[-1])
-    first, end = card.between(expected[0] - reach, expected[-1] + reach)
-    if card.is_set_back[first:end].any():
-        return set(fit.images.tolist())
-    if end - first - fit.is_likely.sum() < 1:
-        return set()
-    unstepped = _evidence(triggers, card, fit, 0.0)
-    # After a step back by one interval, two images have the time of one picture, and only one of them has a partner.
-    gaps = np.diff(card.times, prepend=-np.inf, append=np.inf)
-    twins = (unstepped == 0.0) & (np.minimum(gaps[:-1], gaps[1:]) < 0.5 * interval)
-    evidence = [_evidence(triggers, card, fit, step) for step in _STEPS_S]
-    evidence += [_evidence(triggers, card, fit, step, twins) for step in shifts]
-    gained = (np.array(evidence) - unstepped)[:, first:end]
-    up_to, from_on = gained.cumsum(axis=1).max(axis=0), gained[:, ::-1].cumsum(axis=1).max(axis=0)[::-1]
-    if max(up_to.max(), from_on.max()) > _CLEAR_STEP:
-        return set(fit.images.tolist())
-    is_beyond = np.logical_or.accumulate(from_on > _STEP) | np.logical_or.accumulate(up_to[::-1] > _STEP)[::-1]
-    return set((first + np.flatnonzero(is_beyond)).tolist())
+    later = list(_stepped_chains([gain[::-1] for gain in gains[::-1]], -first[::-1]))
+    totals = []
+    for gain, before, mirrored in zip(gains, _stepped_chains(gains, first), later[::-1], strict=True):
+        after = mirrored[::-1]
+        stepped = (before + after[:, ::-1]).max(axis=1)  # the step is on one side of the pair
+        # Without a step, any other offset is another fit, which is also judged by the other flights.
+        stepped[:, _OFFSETS] = np.maximum(stepped[:, _OFFSETS], before[:, 0, _OFFSETS] + after[:, 0, _OFFSETS])
+        totals.append((stepped + gain).max(axis=1))
+    return np.array(totals)
 
 
-def _evidence(
-    triggers: Array, card: ImageTimes, fit: Fit, step: float, sharing: np.typing.NDArray[np.bool_] | None = None
-) -> Array:
-    """Return the evidence of each image's pair after a step of the clock, s. Those of `sharing` may share a picture."""
-    clock = replace(fit.clock, offset=fit.clock.offset + step)
-    pictures, images, gains = _possible_pairs(triggers, card, clock, max(fit.jitter, 3))
-    chosen, evidence = _best_chain(pictures, images, gains), np.zeros(len(card.times))
-    evidence[images[chosen]] = gains[chosen]
-    if sharing is not None:
-        np.maximum.at(evidence, images[sharing[images]], gains[sharing[images]])
-    return evidence
+def _stepped_chains(gains: list[Array], first: Indices) -> Iterator[Array]:
+    """Yield for each image the evidence of the best chain before each of its pairs, shape (band, 2, offsets).
+
+    The second axis is the number of steps in the chain, and the third the clock's offset at its end.
+    """
+    width, offsets = gains[0].shape
+    best = np.zeros((width + 1, 2, offsets), dtype=np.float32)
+    best[:, 1] = -_STEP
+    for gain, shift in zip(gains, np.diff(first, prepend=first[0]), strict=True):
+        best = best.take(np.arange(shift, shift + width + 1), axis=0, mode="clip")
+        np.maximum(best[:, 1], best[:, 0].max(axis=1, keepdims=True) - _STEP, out=best[:, 1])
+        yield (before := best[:-1].copy())
+        best[1:] = np.maximum(best[1:], np.maximum.accumulate(before + gain[:, None]))
 
 
 @cache
@@ -155,7 +197,7 @@ def _cells(residuals: Array, resolution: Indices) -> Indices:
     return np.minimum(np.abs(residuals) / _CELL_S + 0.5, _CELLS - 1).astype(np.intp) + _CELLS * resolution
 
 
-def _possible_pairs(triggers: Array, card: ImageTimes, clock: Clock, jitter: int) -> tuple[Indices, Indices, Array]:
+def _near_pairs(triggers: Array, card: ImageTimes, clock: Clock, jitter: int) -> tuple[Indices, Indices, Array]:
     """Return the picture, the image and the evidence of each pair within reach, in ascending order."""
     expected = clock.reading(triggers)
     first, end = card.between(expected - 0.5 - _REACH_S, expected + 0.5 + _REACH_S)

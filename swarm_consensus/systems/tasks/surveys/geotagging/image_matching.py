@@ -16,13 +16,7 @@ from enum import Enum, auto
 import numpy as np
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.systems.tasks.surveys.geotagging.clock_fit import (
-    PAIR,
-    Fit,
-    beyond_a_step,
-    certain_pairs,
-    fit_clocks,
-)
+from swarm_consensus.systems.tasks.surveys.geotagging.clock_fit import PAIR, Fit, fit_clocks, possible_pairs
 from swarm_consensus.systems.tasks.surveys.geotagging.clock_search import CardStretch, Clock, stretches, usual_interval
 from swarm_consensus.systems.tasks.surveys.geotagging.image_times import (
     PAUSE_S,
@@ -41,7 +35,6 @@ _IMAGE = 3.0  # evidence for a stretch of each image that the flight explains, a
 _STRAIGHT, _BEST = 10.0, 30.0  # most evidence for a stretch, of a flight with at most one turn and of any
 _BETWEEN_TURNS = 12  # least pictures for each turn that counts
 _ENOUGH = 20  # pairs that a fit needs, unless it has three quarters of the pictures
-_BESIDE = 2  # most images in series just outside a fit that explains only a part of its flight
 _FEW = 6  # pairs, below which a flight does not prove its offset
 _NEAR_S = 6.0  # beyond the wander, the most by which its offset may differ from a proven one
 _WANDER_S, _WANDER = 0.7, 1e-4  # s and s/s, by which the offset changes between flights unless a clock is set
@@ -105,6 +98,7 @@ class _Possible:
     fit: Fit
     margin: float  # the evidence that it may still lose before it is ruled out
     is_trusted: bool
+    stated: tuple[int, int] | None
 
 
 def match_images(times: Array, stamps: Sequence[Stamp | None], stated: Mapping[int, int] | None = None) -> Matching:
@@ -189,12 +183,13 @@ def _fitted(candidate: _Candidate, triggers: Array, card: ImageTimes) -> list[_C
     density = best.densities[best.is_likely].sum() * (1.0 - 1.0 / max(pairs, 1))  # the offset fits one pair exactly
     evidence = _STATED if candidate.stated else _resemblance(triggers, pairs, images, density)
     is_trusted = stretch.is_complete and pairs >= min(0.75 * len(triggers), _ENOUGH)
-    is_trusted = is_trusted and strays <= 1.0 + 2.0 * _FAULTY * pairs and float(best.densities.mean()) > _POOR
-    # The images may continue a series, whose other part a step of the clock has shifted.
-    if pairs < 0.75 * len(triggers):
-        is_trusted = is_trusted and images - pairs - strays <= _BESIDE
+    # A large step moves images out of the flight. They count as strays, as far as the flight has pictures left.
+    around = card.during(expected, expected[-1] - expected[0] + PAUSE_S)
+    beside = min(int(in_series[around].sum()) - pairs - strays, len(triggers) - pairs)
+    is_trusted = is_trusted and strays + max(beside, 0) <= 1.0 + 2.0 * _FAULTY * pairs
+    is_trusted = is_trusted and float(best.densities.mean()) > _POOR
     return [
-        _Candidate(candidate.flight, stretch, evidence + score, fit, is_trusted)
+        _Candidate(candidate.flight, stretch, evidence + score, fit, is_trusted, candidate.stated)
         for fit, score in zip(fits, scores.tolist(), strict=True)
         if score > -2.0 * _FAR - _DECISIVE
     ]
@@ -271,7 +266,9 @@ def _decided(
         if is_flawless:
             pairs = set(enumerate(own[0].fit.images.tolist()))
         elif own and deficit >= _DECISIVE and (np.abs(offsets - own[0].fit.clock.offset) < near).any():
-            pairs = {pair for pair in _agreed(own, times[pictures], card) if claims[pair[1]] == 1}
+            agreed, partnered = _agreed(own, times[pictures], card)
+            pairs = {pair for pair in agreed if claims[pair[1]] == 1}
+            left_out |= {files[image]: LeftOut.AMBIGUOUS_CLOCK for image in partnered}
         if not pairs:
             results.append(MatchedFlight(pictures, None, np.zeros(0), rivals))
             continue
@@ -288,19 +285,30 @@ def _possible_fits(candidates: list[_Candidate], deficits: Array, flights: int) 
     possible: list[list[_Possible]] = [[] for _ in range(flights)]
     for index in deficits.argsort(kind="stable"):
         if deficits[index] < _DECISIVE and (fit := (each := candidates[index]).fit):
-            possible[each.flight].append(_Possible(fit, _DECISIVE - deficits[index], each.is_trusted))
+            possible[each.flight].append(_Possible(fit, _DECISIVE - deficits[index], each.is_trusted, each.stated))
     return possible
 
 
 def _is_flawless(possible: list[list[_Possible]], pictures: int, card: ImageTimes) -> bool:
-    """Return whether the best fits pair every picture with an image of its own, and leave no image over."""
-    paired = [image for own in possible if own and own[0].is_trusted for image in own[0].fit.images.tolist()]
-    return len(set(paired)) == pictures == len(card.times) and bool((card.is_ordered & ~card.is_set_back).all())
+    """Return whether the best fits pair every picture with an image of its own, in order, and leave no image over."""
+    fits = [own[0].fit for own in possible if own and own[0].is_trusted]
+    paired = {image for fit in fits for image in fit.images.tolist()}
+    is_in_order = all(np.array_equal(card.as_taken(fit.images), fit.images) for fit in fits)
+    return len(paired) == pictures == len(card.times) and is_in_order and bool(card.is_ordered.all())
 
 
-def _agreed(possible: list[_Possible], triggers: Array, card: ImageTimes) -> set[tuple[int, int]]:
-    if not all(each.is_trusted for each in possible):
-        return set()
-    doubted = beyond_a_step(triggers, card, possible[0].fit)
-    pairs = set.intersection(*(certain_pairs(triggers, card, each.fit, each.margin) for each in possible))
-    return {(picture, image) for picture, image in pairs if image not in doubted}
+def _agreed(possible: list[_Possible], triggers: Array, card: ImageTimes) -> tuple[set[tuple[int, int]], set[int]]:
+    """Return the pairs that no explanation of a flight disputes, and the images to which any gives a picture."""
+    agreed = set.intersection(*(each.fit.likely_pairs for each in possible))
+    if not agreed or not all(each.is_trusted for each in possible):
+        return set(), set()
+    pairs = set[tuple[int, int]]()
+    for each in possible:
+        own = possible_pairs(triggers, card, each.fit, each.margin, each.stated)
+        agreed &= own
+        pairs |= own
+    pictures = Counter(picture for picture, _ in pairs)
+    images = Counter(image for _, image in pairs)
+    alone = {(picture, image) for picture, image in pairs if pictures[picture] == images[image] == 1}
+    partnered = {image for picture, image in pairs if picture >= 0}
+    return {pair for pair in agreed & alone if card.is_ordered[pair[1]]}, partnered

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import pairwise
 from typing import TypeAlias
 
 import numpy as np
@@ -17,6 +16,7 @@ Stamp: TypeAlias = tuple[int, str]  # whole seconds by the camera's clock, and t
 
 PAUSE_S = 60.0  # a longer time without a picture or an image may separate two flights
 RESOLUTIONS = np.array([1.0, 0.1, 0.01])  # s
+_WRAPPED_S = 30.0  # least duration of a flight in which the file numbers are taken to wrap
 _ERRATIC_S = 0.35  # median change from one interval to the next
 
 
@@ -28,11 +28,28 @@ class ImageTimes:
     times: Array  # s, the middle of the interval that its stamp stands for
     resolution: Indices  # the length of that interval, as an index of `RESOLUTIONS`
     is_ordered: NDArray[np.bool_]  # false if another has the same stamp, and their names do not show which came first
-    is_set_back: NDArray[np.bool_]  # the file before it has a later time, so the clock was set between the two
 
     def between(self, start: Array | float, end: Array | float) -> tuple[Indices, Indices]:
         """Return the first index and the index after the last of the images in each interval of time, s."""
         return np.asarray(self.times.searchsorted(start)), np.asarray(self.times.searchsorted(end, "right"))
+
+    def during(self, times: Array, margin: float) -> Indices:
+        """Return the images from the first of some ascending times to the last, with a margin at both ends, s."""
+        first, end = self.between(times[0] - margin, times[-1] + margin)
+        return np.arange(int(first), int(end))
+
+    def as_taken(self, images: Indices) -> Indices:
+        """Return the ascending images of one flight in the order in which they were taken.
+
+        That is the order of their files, unless the file numbers wrap. A wrap resembles a step back of the clock by the
+        whole flight, so it needs a flight of some length, and any other files between its two parts.
+        """
+        files = self.files[images]
+        is_rotated = np.count_nonzero(np.roll(files, 1) > files) == 1
+        is_one_block = np.ptp(files) + 1 == len(files) < len(self.files)
+        if is_rotated and not is_one_block and np.ptp(self.times[images]) > _WRAPPED_S:
+            return images
+        return images[files.argsort()]
 
 
 def image_times(stamps: Sequence[Stamp | None]) -> ImageTimes:
@@ -53,16 +70,7 @@ def image_times(stamps: Sequence[Stamp | None]) -> ImageTimes:
     times += 0.5 * RESOLUTIONS[resolution]
     order = np.lexsort((files, times))
     files, is_ordered = _untied(files[order], times[order], len(stamps))
-    return ImageTimes(files, times[order], resolution[order], is_ordered, _set_back(files, times[order]))
-
-
-def _set_back(files: Indices, times: Array) -> NDArray[np.bool_]:
-    """Return which images follow a short step back of the clock. Where file numbers wrap, the times do not overlap."""
-    by_name, found = files.argsort(), np.zeros(len(files), dtype=bool)
-    runs = np.split(by_name, np.flatnonzero(np.diff(times[by_name]) < 0.0) + 1)
-    for before, after in pairwise(runs):
-        found[after[0]] = times[before[-1]] - times[after[0]] < PAUSE_S and times[after[-1]] > times[before[0]]
-    return found
+    return ImageTimes(files, times[order], resolution[order], is_ordered)
 
 
 def _untied(files: Indices, times: Array, count: int) -> tuple[Indices, NDArray[np.bool_]]:
