@@ -20,7 +20,7 @@ import numpy as np
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation, is_built_in
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
-from swarm_consensus.network.decoded_frame import RESERVED
+from swarm_consensus.network.decoded_frame import RESERVED, WORDS
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
 
@@ -167,6 +167,10 @@ def _note(value: Any, source: str) -> bytes | None:
             _NOTE_DECODER.decode(note)
     except Exception as error:
         raise _invalid(source, "note", value, "None or bytes from msgspec.msgpack.encode") from error
+    if len(note) > WORDS:
+        raise PluginError(
+            f"{source} returned a note of {len(note)} bytes, must be at most {WORDS}; send one part of it per tick"
+        )
     return note or None
 
 

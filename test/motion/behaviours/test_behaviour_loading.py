@@ -15,6 +15,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
 from swarm_consensus.motion.behaviours import BEHAVIOURS, SHIPPED, loading
 from swarm_consensus.motion.behaviours.loading import asked, checked, made, maker_of, topic_of
+from swarm_consensus.network.decoded_frame import WORDS
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.reading.loading import parse
@@ -201,6 +202,16 @@ def test_field_that_cannot_be_converted_is_named_on_one_line(field: str, value: 
     given: dict[str, Any] = {"velocity": np.zeros(2), "arrived": False, field: value}
     with pytest.raises(PluginError, match=rf"^it returned (the )?{field}.*, must be .*$"):
         checked(PreferredVelocity(**given), PLANAR, "it")
+
+
+def test_note_that_no_frame_carries_is_a_fault() -> None:
+    def preferred(size: int) -> PreferredVelocity:
+        note = msgspec.msgpack.encode(bytes(size - 3))  # MessagePack adds the type and two bytes of length
+        return PreferredVelocity(np.ones(2), arrived=False, note=note)
+
+    assert len(checked(preferred(WORDS), PLANAR, "its behaviour").note or b"") == WORDS
+    with pytest.raises(PluginError, match="its behaviour returned a note of 721 bytes, must be at most 720; "):
+        checked(preferred(WORDS + 1), PLANAR, "its behaviour")
 
 
 def test_meanwhile_of_a_class_is_guarded_like_its_law(monkeypatch: pytest.MonkeyPatch) -> None:
