@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import errno
 import gc
 import importlib.util
 import json
@@ -38,6 +39,7 @@ from swarm_consensus.cli.system_commands import ORIGINAL_COMMANDS, SystemCommand
 from swarm_consensus.cli.tasks import add_task
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import VIDEO_SIZE, Physics
+from swarm_consensus.utilities.whole_file import naming, replacing
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -73,8 +75,22 @@ def main(arguments: Sequence[str] | None = None) -> int:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return BROKEN_PIPE
     except OSError as error:
-        sys.stderr.write(f"swarm: {error.filename or 'a file'}: {(error.strerror or str(error)).lower()}\n")
+        sys.stderr.write(f"swarm: {_file_problem(error)}\n")
     return BAD_INPUT
+
+
+def _file_problem(error: OSError) -> str:
+    """Describe a failed access to a file. Writers of named files put the name into the error."""
+    reason = (error.strerror or str(error)).lower()
+    if error.errno not in (errno.ENOSPC, errno.EDQUOT):
+        return f"{error.filename or 'a file'}: {reason}"
+    name = "standard output, or a temporary file"
+    try:
+        sys.stdout.flush()
+    except OSError:  # it would fail again at exit
+        name = "standard output"
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    return f"{error.filename or name}: {reason}; free space, and repeat the command"
 
 
 def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
@@ -419,7 +435,8 @@ def _import(args: argparse.Namespace) -> int:
     if out is None:
         sys.stdout.write(text)
     else:
-        out.write_text(text, encoding="utf-8")
+        with replacing(out) as partial:  # half a file would block the repeated command
+            partial.write_text(text, encoding="utf-8")
         next_step = f"try it with 'swarm run {out}'" if docks is None else "copy the section into your world file"
         sys.stdout.write(f"{out}: written; {next_step}\n")
     return SUCCESS
@@ -467,7 +484,8 @@ def _calibrate(args: argparse.Namespace) -> int:
     section = written(plan, ended.data)
     sys.stdout.write(section)
     if out is not None:
-        out.write_text(section, encoding="utf-8")
+        with naming(out):
+            out.write_text(section, encoding="utf-8")
     return SUCCESS
 
 

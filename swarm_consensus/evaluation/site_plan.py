@@ -23,6 +23,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.world import is_temporary, top_of
 from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.whole_file import naming
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -37,7 +38,8 @@ def draw_site(scenario: Scenario, path: Path) -> None:
     """Save the site with its zones, starts, goals, stops, narrow passages and dead spots as a picture."""
     with figure_of(lambda axes: _site(axes, scenario), 10.0, 10.0) as figure:
         path.parent.mkdir(parents=True, exist_ok=True)
-        figure.savefig(path, dpi=140)
+        with naming(path):
+            figure.savefig(path, dpi=140)
 
 
 def narrow_passages(walls: shapely.Geometry, fence: shapely.Polygon, width: float) -> Array:

@@ -20,7 +20,7 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.sweep_figure import RunCurves
 from swarm_consensus.run.sweep_request import SweptRun
 from swarm_consensus.utilities.block_file import BlockReader, BlockWriter
-from swarm_consensus.utilities.whole_file import replacing
+from swarm_consensus.utilities.whole_file import naming, replacing
 
 _KIND, _VERSION = "sweep", 1
 
@@ -87,7 +87,8 @@ class SweepCheckpoint:
             values = {name: each.tolist() for name, each in curves.values.items()}
             stored.curves = curves.time.tolist(), values, curves.rate.tolist()
         # unlike msgspec's encoders, this one keeps NaN and whole numbers of any size
-        self._file.append(json.dumps(msgspec.to_builtins(stored, enc_hook=_plain)).encode())
+        with naming(self._path):
+            self._file.append(json.dumps(msgspec.to_builtins(stored, enc_hook=_plain)).encode())
         self._is_empty = False
 
     def close(self, *, is_finished: bool) -> None:

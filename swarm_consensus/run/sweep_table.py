@@ -11,7 +11,7 @@ from typing import Any
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.settings import as_text
-from swarm_consensus.utilities.whole_file import replacing
+from swarm_consensus.utilities.whole_file import naming, replacing
 
 _FORMULA = re.compile(r"\s*[-+=@]|[\t\r]")  # a spreadsheet evaluates text that begins like this
 
@@ -53,7 +53,7 @@ class SweepTable:
 
 
 def _write(path: Path, mode: str, lines: Iterable[Iterable[Any]]) -> None:
-    with path.open(mode, newline="", encoding="utf-8", errors="backslashreplace") as file:
+    with naming(path), path.open(mode, newline="", encoding="utf-8", errors="backslashreplace") as file:
         csv.writer(file, quoting=csv.QUOTE_NONNUMERIC).writerows(map(_cell, line) for line in lines)
 
 

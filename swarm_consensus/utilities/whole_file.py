@@ -22,12 +22,28 @@ class WholeFile:
 
 
 @contextmanager
+def naming(path: Path, partial: Path | None = None) -> Iterator[None]:
+    """Give `path` as the file of an `OSError` that names none, as that of a full disk, or that names `partial`."""
+    try:
+        yield
+    except OSError as error:
+        named = [str(name) for name in (error.filename, error.filename2) if name is not None]
+        if error.errno is None or (named and (partial is None or str(partial) not in named)):
+            raise
+        raise OSError(error.errno, error.strerror, str(path)) from error
+
+
+@contextmanager
 def replacing(path: Path) -> Iterator[Path]:
-    """Yield a path to write to, which replaces `path` if the ``with`` block ends without an exception."""
+    """Yield a path to write to, which replaces `path` if the ``with`` block ends without an exception.
+
+    An `OSError` of writing names `path`.
+    """
     partial = path.with_name(path.name + PARTIAL)
     try:
-        yield partial
-        partial.replace(path)
+        with naming(path, partial):
+            yield partial
+            partial.replace(path)
     finally:
         partial.unlink(missing_ok=True)
 
@@ -47,7 +63,8 @@ def create_durably(path: Path, data: bytes, mode: int) -> None:
     handle, name = tempfile.mkstemp(PARTIAL, path.name, path.parent)
     os.close(handle)
     try:
-        _write(Path(name), data, mode)
+        with naming(path, Path(name)):
+            _write(Path(name), data, mode)
         os.link(name, path)
     finally:
         os.unlink(name)
@@ -63,10 +80,7 @@ def write_together(files: Mapping[Path, WholeFile]) -> None:
     with ExitStack() as stack:
         for path, file in reversed(changed.items()):  # the stack replaces the last file first
             mode = stat.S_IMODE(path.stat().st_mode) if file.mode is None and path.exists() else file.mode
-            try:
-                _write(stack.enter_context(replacing(path)), file.data, mode)
-            except OSError as error:
-                raise OSError(error.errno, error.strerror, str(path)) from None
+            _write(stack.enter_context(replacing(path)), file.data, mode)
     for folder in {path.parent for path in changed}:
         sync_folder(folder)
 
@@ -84,6 +98,7 @@ def sync_folder(folder: Path) -> None:
     """Wait until the names of a folder's files are on the disk."""
     handle = os.open(folder, os.O_RDONLY)
     try:
-        os.fsync(handle)
+        with naming(folder):
+            os.fsync(handle)
     finally:
         os.close(handle)

@@ -14,6 +14,7 @@ import shapely
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.tasks.public import TaskState
+from swarm_consensus.utilities.whole_file import naming
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -86,7 +87,7 @@ def draw_difference(old: Scenario, new: Scenario, path: Path) -> None:
 
     extent = np.ptp(np.vstack([fence_corners(each.bounds_m) for each in (old, new)]), axis=0)
     width, height = np.maximum(_INCHES * extent / extent.max(), 0.4 * _INCHES).tolist()
-    with figure_of(lambda axes: _plot(axes, old, new), width, height + 0.5) as figure:
+    with figure_of(lambda axes: _plot(axes, old, new), width, height + 0.5) as figure, naming(path):
         figure.savefig(path, dpi=150)
 
 

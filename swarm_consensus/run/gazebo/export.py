@@ -13,6 +13,7 @@ from swarm_consensus.run.gazebo.sdf import scan_topics, world_sdf
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, require_starts
 from swarm_consensus.scenario.reading.loading import dump_for_run
+from swarm_consensus.utilities.whole_file import naming
 
 
 def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, seed: int) -> Path:
@@ -34,5 +35,6 @@ def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, s
     }
     folder = create_folder(out, f"{scenario.name}-gazebo", seed)
     for name, text in files.items():
-        (folder / name).write_text(text, encoding="utf-8")
+        with naming(folder / name):
+            (folder / name).write_text(text, encoding="utf-8")
     return folder
