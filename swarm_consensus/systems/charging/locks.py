@@ -24,7 +24,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
-from swarm_consensus.systems.shared_log.reading import SharedLog, name_of, read_log
+from swarm_consensus.systems.shared_log.reading import SharedLog, name_of, read_latest
 
 ENDS: dict[type, str] = {GiveBack: "returned", Reclaim: "lease over"}
 LOCK = "lock "  # prefix of an application lock's name, since a dock may have the same name
@@ -116,7 +116,7 @@ def read_locks(folder: str | Path, robot: str | None = None) -> Locks:
     StorageError
         If a robot's file is corrupt.
     """
-    log = read_log(folder, robot)
+    log = read_latest(folder, robot)
     return locks_of(log, load(Path(folder) / "world.yaml"), folder)
 
 

@@ -12,7 +12,7 @@ from swarm_consensus.agreement.trigger import JobState, Triggers, second_of
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.systems.shared_log.reading import SharedLog, read_log, when
+from swarm_consensus.systems.shared_log.reading import SharedLog, read_latest, when
 from swarm_consensus.systems.shared_log.schema import Job as JobOrders
 
 
@@ -28,7 +28,7 @@ def read_jobs(folder: str | Path, robot: str | None = None) -> tuple[SharedLog, 
     StorageError
         If a robot's file is corrupt.
     """
-    log = read_log(folder, robot)
+    log = read_latest(folder, robot)
     return log, jobs_of(log, load(Path(folder) / "world.yaml"), folder)
 
 

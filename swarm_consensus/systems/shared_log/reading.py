@@ -5,8 +5,9 @@ Nothing is locked or written, so the swarm may still be running.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -30,6 +31,8 @@ from swarm_consensus.scenario.registry import SHIPPED, shipped
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of
+
+logger = logging.getLogger(__name__)
 
 REAL = 1_000_000_000  # s; a larger value is Unix time rather than simulation time
 _request_decoder: msgspec.msgpack.Decoder[Open | Command] = msgspec.msgpack.Decoder(Open | Command)
@@ -88,6 +91,11 @@ class SharedLog:
         config = _config_of(newest)
         return set(_voter_names(config, self.names if config.names else self.roster_at(0)))
 
+    @property
+    def newest(self) -> str:
+        """The robot with the most up-to-date log by Raft's election rule. It has all committed entries."""
+        return max(self.saved, key=lambda name: (_last_term(self.saved[name]), self.last(name)))
+
     def is_committed(self, index: int, holders: Collection[str]) -> bool:
         """Return whether an entry is committed.
 
@@ -99,8 +107,7 @@ class SharedLog:
 
     def replay(self, machines: Mapping[str, Machine]) -> None:
         """Bring state machines, by name, from their initial state to that of the last committed entry."""
-        # the most up-to-date log, by Raft's election rule, has all committed entries
-        robot = max(self.saved, key=lambda name: (_last_term(self.saved[name]), self.last(name)))
+        robot = self.newest
         reached, saved = Machines(self.layout.reached(robot, machines)), self.saved[robot]
         sessions, first = Sessions(reached), saved.snapshot.index + 1
         committed: list[Entry] = []
@@ -179,6 +186,35 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
     if not saved:
         raise InputError([f"{folder}: {why_empty(folder, 'log')}"])
     return SharedLog.shared(names, scenario.control.rate_hz, saved, {}, layout, robot)
+
+
+def read_latest(folder: str | Path, robot: str | None = None) -> SharedLog:
+    """Read a log as `read_log` does, for a view of its latest state.
+
+    A file does not store which entries are committed, so one robot's folder proves only its snapshot. Entries that
+    the missing voters may have committed therefore count as committed, with a warning.
+    """
+    log = read_log(folder, robot)
+    voters, newest = log.voters, log.newest
+    missing = voters - log.saved.keys() - log.foreign.keys()
+    unproven = []
+    for index, entry in enumerate(log.saved[newest].entries, log.saved[newest].snapshot.index + 1):
+        holders = {name for name in log.saved if log.entry(name, index) == entry}
+        if not log.is_committed(index, holders | missing):
+            break
+        if not log.is_committed(index, holders):
+            unproven.append(index)
+    if not unproven:
+        return log
+    logger.warning(
+        "warning: %s lacks the files of the voters %s, so it does not prove that the entries from %d on were "
+        "committed; they are included. Copy those files into %s, or ask a running robot with --live",
+        folder,
+        ", ".join(sorted(missing)),
+        unproven[0],
+        Path(folder) / FOLDER,
+    )
+    return replace(log, commits={newest: unproven[-1]})
 
 
 def robots_table(log: SharedLog) -> Table:

@@ -20,7 +20,7 @@ from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.commands import Commands, read_brought, read_request
 from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.operators.roles import DELEGATED, Order, body_of
-from swarm_consensus.systems.shared_log.reading import read_log
+from swarm_consensus.systems.shared_log.reading import read_latest
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.kinds import kind_of, share_done
 from swarm_consensus.systems.tasks.board.signed import SignedTasks, name_in
@@ -146,7 +146,7 @@ def read_board(folder: str | Path, keys: Path | None = None, swarm: str = "") ->
 
     The signed orders of real robots need the folder of public `keys`, and the `swarm` name if it is not the world's.
     """
-    log, scenario, board = read_log(folder), load(Path(folder) / "world.yaml"), TaskBoard()
+    log, scenario, board = read_latest(folder), load(Path(folder) / "world.yaml"), TaskBoard()
     require_tasks(scenario)
     if not scenario.operators:
         log.replay({TASKS: board})
