@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from typing import Any, NoReturn
 
 from swarm_consensus.errors import nearest
+from swarm_consensus.run.options import MOST_SEEDS
 
 SUCCESS, FAILED, BAD_INPUT, INTERRUPTED, BROKEN_PIPE = 0, 1, 2, 130, 141
 KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"  # the help for such an option
@@ -109,6 +110,8 @@ def seeds(text: str) -> range:
         raise argparse.ArgumentTypeError(f"'{text}' is not a range of seeds such as 0..19") from None
     if not 0 <= start <= end:
         raise argparse.ArgumentTypeError(f"'{text}' must count upwards from at least 0")
+    if end - start >= MOST_SEEDS:
+        raise argparse.ArgumentTypeError(f"'{text}' has more than {MOST_SEEDS:,} seeds, the limit; split the sweep")
     return range(start, end + 1)
 
 

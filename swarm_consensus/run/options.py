@@ -22,6 +22,7 @@ Processes = Literal["one", "each"]
 Pace = Literal["fast", "realtime"]
 Physics = Literal["pybullet", "mujoco", "kinematic"]
 MIN_TICK_BUDGET = 1e-4  # s, less than any tick takes
+MOST_SEEDS = 10**9  # of a sweep
 VIDEO_SIZE = (1280, 720)  # pixels
 _VIDEO_SIDES = range(120, 3841, 2)  # pixels; H.264 needs even ones
 _TYPES: dict[str, tuple[Any, str]] = {

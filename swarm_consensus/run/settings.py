@@ -14,10 +14,11 @@ from typing import Any
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.run.experiment import SOURCE, plain, resolve
-from swarm_consensus.run.options import Options
+from swarm_consensus.run.options import MOST_SEEDS, Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.limits import PROBLEMS, read_text, shortened
 from swarm_consensus.scenario.reading.find import find_world
+from swarm_consensus.scenario.roster import MOST_ROBOTS
 from swarm_consensus.scenario.syntax.text import read
 
 MOST_SETTINGS = 1000  # each is validated before the first run, and stays in memory
@@ -40,7 +41,7 @@ def variants(options: Options, settings: Mapping[str, Any], tell: Callable[[str]
     if not settings:
         return [({}, resolve(options, tell))]
     world, folder, source, lists = options.world, Path(), SOURCE, [_values(*each) for each in settings.items()]
-    if (count := math.prod(map(len, lists))) > MOST_SETTINGS:
+    if (count := math.prod(map(_length, lists))) > MOST_SETTINGS:
         raise InputError([f"--set gives {count:,} combinations, must give at most {MOST_SETTINGS:,}; split the sweep"])
     if not isinstance(world, Mapping | Scenario):
         path, source = find_world(world), str(world)
@@ -68,13 +69,28 @@ def fleet_variants(
     options: Options, counts: Sequence[int | None], settings: Mapping[str, Any], tell: Callable[[str], None]
 ) -> list[Variant]:
     """Return the `variants` for each number of robots. If there are several, each setting has its own."""
+    if (largest := max([count or 0 for count in counts], default=0)) > MOST_ROBOTS:
+        raise InputError([f"--robots has {largest}, must be at most {MOST_ROBOTS}"])
+    per_count = math.prod(_length(_values(*each)) for each in settings.items())
+    if len(counts) > 1 and (total := len(counts) * per_count) > MOST_SETTINGS:
+        most = f"must give at most {MOST_SETTINGS:,}"
+        raise InputError([f"--robots and --set give {total:,} combinations, {most}; split the sweep"])
     found: list[Variant] = []
     for count in counts:
         size = {"robots": count} if len(counts) > 1 else {}
         found += [(size | each, world) for each, world in variants(replace(options, robots=count), settings, tell)]
-        if len(found) > MOST_SETTINGS:
-            raise InputError([f"--robots and --set give more than {MOST_SETTINGS:,} combinations; split the sweep"])
     return found
+
+
+def check_seeds(seeds: Sequence[int]) -> None:
+    """Raise `InputError` if a sweep has too many seeds."""
+    if isinstance(seeds, range) and (count := _length(seeds)) > MOST_SEEDS:
+        raise InputError([f"seeds has {count:,} seeds, must have at most {MOST_SEEDS:,}; split the sweep"])
+
+
+def _length(values: Sequence[Any]) -> int:
+    """Return the number of values, also of a range for which `len` overflows."""
+    return values.index(values[-1]) + 1 if isinstance(values, range) and values else len(values)
 
 
 def _values(key: Any, given: Any) -> Sequence[Any]:

@@ -29,7 +29,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options, Physics, WorldSource
-from swarm_consensus.run.settings import Variant, label, variants
+from swarm_consensus.run.settings import Variant, check_seeds, label, variants
 from swarm_consensus.run.sweep_metrics import Metric
 from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
 from swarm_consensus.run.sweep_results import SweepResults
@@ -261,6 +261,7 @@ def sweep(
     InputError
         If the world is invalid, a metric fails, or the scheduler is unreachable.
     """
+    check_seeds(seeds)
     worlds = variants(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), settings or {}, tell)
     results = SweepResults(
         worlds,

@@ -11,8 +11,10 @@ from swarm_consensus.robot.destination import Destination
 from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace
+from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.utilities.arrays import Array
 
+MOST_PLACES = 1000
 SLACK = 0.25  # m, from a stop or a place to the nearest point that the robot can reach
 
 
@@ -62,7 +64,9 @@ def locate(content: Any) -> dict[str, str]:
             continue
         point = places.get(name)
         if name not in places:
-            problems[f"{path}.{key}"] = f"{path}.place is {name[:80]!r}, {unknown_place(name, list(places))}"
+            suggests = len(problems) < PROBLEMS and len(places) <= MOST_PLACES  # a suggestion compares all names
+            why = unknown_place(name, list(places)) if suggests else "there is no such place"
+            problems[f"{path}.{key}"] = f"{path}.place is {name[:80]!r}, {why}"
         elif entry.get(key) not in (None, [], point):
             problems[f"{path}.{key}"] = f"{path} has both place and {key}, must have one; remove {key}"
         is_point = isinstance(point, list) and all(type(each) in (int, float) for each in point)

@@ -258,7 +258,7 @@ def test_individually_named_robots_are_not_scaled() -> None:
     [
         (1, "--robots is 1, must be at least 2 in this world"),
         (0, "--robots is 0, must be at least 2 in this world"),
-        (300, "--robots 300: robots has 300 robots, must have at most 256"),
+        (300, "--robots 300: robots has 300 robots, must have at most 256; use fewer"),
         (3, "--robots 3: faults[0].robot is 'r_3', there is no such robot; did you mean 'r_2'?"),
     ],
 )

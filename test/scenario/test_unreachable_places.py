@@ -135,7 +135,7 @@ def test_extreme_values_are_reported() -> None:
     (name,) = check(scenario(robots=[group("g" * 63)]))
     assert name == "robots[0].group has 63 characters, must have at most 62"
     (points,) = check(scenario(mission={"behaviour": "patrol", "points_m": [[0, 0]] * 351}))
-    assert points == "mission.points_m has 351 points, must have at most 350"
+    assert points == "mission.points_m has 351 points, must have at most 350; remove some"
     tiny = {"name": "m", "kind": "map", "bump_m": 1e-200, "field": {}}
     assert any("bump_m" in problem for problem in check(scenario(choices=[tiny])))
 

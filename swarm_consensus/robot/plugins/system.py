@@ -162,7 +162,11 @@ class System:
     def add_subcommands(cls, commands: CommandLine) -> None:
         """Add subcommands to ``swarm``. This is called only for a system that its package lists as an entry point."""
 
-    # Only shipped systems are asked the next four: their callers do not load users' code.
+    # Only shipped systems are asked the next five: their callers do not load users' code.
+
+    def check_sizes(self, scenario: Any) -> Iterable[str]:
+        """Return the lists that exceed a limit. This check comes first and only counts; no other reads such a list."""
+        return ()
 
     def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
         """Return the system's reports among the keys and values of a status message."""

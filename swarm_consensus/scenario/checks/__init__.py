@@ -19,6 +19,7 @@ from swarm_consensus.scenario.checks import (
     places,
     robots,
     site,
+    sizes,
     sortie,
     starts,
     terrain,
@@ -43,6 +44,7 @@ def end_problems(scenario: Scenario) -> Iterator[str]:
 
 # The checks of each stage, and whether later stages must ignore the fields that a check refuses.
 _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
+    {sizes.problems: True},
     {
         vehicles.vehicle_problems: True,
         site.shape_problems: True,
@@ -85,7 +87,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
     {end_problems: True, partial(system_problems, method=lambda system: system.check_paths): True},
 )
 
-_FORM = 2  # stages that check forms and names; the others check positions
+_FORM = 3  # stages that check sizes, forms and names; the others check positions
 
 
 def check(scenario: Scenario) -> list[str]:

@@ -24,7 +24,6 @@ from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, m
 from swarm_consensus.scenario.models import blank_scan, model_of, scanners_of
 from swarm_consensus.scenario.roster import names_of
 
-MOST_ACCESS_POINTS = 64
 MOST_SHAPES = 4  # each costs one pass over a scan
 _LEAST_GAP = 0.5  # m to the nearest hiding place in open space, below which a robot would only creep
 _SAMPLED = 200  # stops
@@ -33,9 +32,6 @@ _SCANNER = "control.separation is scanner, but"
 
 def access_point_problems(scenario: Scenario) -> Iterator[str]:
     points = scenario.radio.access_points_m
-    if len(points) > MOST_ACCESS_POINTS:
-        yield f"radio.access_points_m has {len(points)} points, must have at most {MOST_ACCESS_POINTS}"
-        return
     for index, point in enumerate(points):
         yield from point_problems(f"radio.access_points_m[{index}]", point, spatial=True)
     if scenario.control.redundancy > 1 and (points or scenario.control.separation == "scanner"):

@@ -1,4 +1,4 @@
-"""Checks of the kinds of field that many sections have: names, references, points, angles and times."""
+"""Checks of the kinds of field that many sections have: sizes, names, references, points, angles and times."""
 
 import math
 import re
@@ -10,6 +10,12 @@ from swarm_consensus.scenario.roster import group_of
 
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
 _TURN = 6.2832  # rad, 2 pi rounded up
+
+
+def size_problems(path: str, count: int, most: int, what: str, repair: str = "; remove some") -> Iterator[str]:
+    """Report a list that has more than `most` of `what`. `repair` ends the sentence, with its punctuation."""
+    if count > most:
+        yield f"{path} has {count} {what}, must have at most {most}{repair}"
 
 
 def name_problems(path: str, name: str, owners: dict[str, str] | None = None) -> Iterator[str]:

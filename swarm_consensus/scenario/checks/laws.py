@@ -19,7 +19,6 @@ from swarm_consensus.scenario.placement import distances, place
 from swarm_consensus.scenario.roster import is_located, robot_names
 from swarm_consensus.utilities.arrays import Array
 
-MOST_GRAPHS = 32
 _PLANNED = ("coverage", "explore", "patrol", "seek", "tasks")  # behaviours that cannot do without paths
 _SLOWED = 0.5  # share of the predicted rate below which sampling and delay deserve a warning
 _WHOLE = 1e-6  # ticks, rounding tolerance
@@ -58,8 +57,6 @@ def _form_problems(graph: Graph, rate: int) -> Iterator[str]:
         yield f"mission.graph.switch_s is {graph.switch_s:g}, but there is only one graph; remove it"
     elif graph.graphs and graph.directed:
         yield "mission.graph.directed is true, but applies only beside edges; move it into each of the graphs"
-    elif len(graph.graphs) > MOST_GRAPHS:
-        yield f"mission.graph.graphs has {len(graph.graphs)} graphs, must have at most {MOST_GRAPHS}"
     elif graph.graphs and graph.switch_s is None:
         yield "mission.graph.switch_s is missing; give the time for which each of the graphs is in force"
     elif graph.switch_s is not None:

@@ -350,6 +350,7 @@ def formation_problems(scenario: Scenario) -> Iterator[str]:
             beside = f" besides {' and '.join(roles)}" if roles else ""
             many = f"{len(slots)} slots for {len(robots)} robots{beside}"
             yield f"{path} has {many}, must have at least one, and at most one per robot"
+            continue
         wrong = next((index for index, slot in enumerate(slots) if len(slot) not in (2, 3)), None)
         if wrong is not None:
             yield f"{path}[{wrong}] has {len(slots[wrong])} numbers, must be [x, y] or [x, y, z]"

@@ -22,7 +22,6 @@ from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.places import SLACK, corridor_of
 from swarm_consensus.scenario.syntax.form import spell
 
-MOST = 1000
 LONGEST_NAME = 64
 _LENGTHS = [round(0.05 * step, 2) for step in range(6, 101)]  # m, the values of `approach_m` that are suggested
 _TOUCHING = 0.001  # m
@@ -30,9 +29,6 @@ _ROOM = 0.05  # m around the entrance, in which a rover lines up
 
 
 def form_problems(scenario: Scenario) -> Iterator[str]:
-    if len(scenario.places) > MOST:
-        yield f"places has {len(scenario.places)} entries, must have at most {MOST}"
-        return
     owners: dict[str, int] = {}
     for index, place in enumerate(scenario.places):
         yield from sure(_form_problems, place, index, owners)

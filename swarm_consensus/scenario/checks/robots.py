@@ -13,7 +13,7 @@ from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
-from swarm_consensus.scenario.roster import MOST_ROBOTS, names_of
+from swarm_consensus.scenario.roster import names_of
 
 LONGEST_NAME = 64  # characters; it starts every topic name, and those are limited to 255
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*")
@@ -28,9 +28,6 @@ def robot_problems(scenario: Scenario) -> Iterator[str]:
         yield from sure(_vehicle_problems, scenario, f"robots[{index}]", entry)
     if not scenario.robots:
         yield "robots is empty, must list at least one robot"
-    count = sum(1 for entry in scenario.robots for _ in sure(names_of, entry))
-    if count > MOST_ROBOTS:
-        yield f"robots has {count} robots, must have at most {MOST_ROBOTS}"
 
 
 def _form_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:

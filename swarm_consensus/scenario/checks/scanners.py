@@ -29,8 +29,8 @@ _STRIDE = 0.1  # m of free space beyond its clearance, without which a vehicle h
 
 def scanner_problems(scenario: Scenario) -> Iterator[str]:
     for name, vehicle in scenario.vehicles.items():
-        if vehicle.scanner is not None and not 1 <= len(scanners_of(vehicle)) <= MOST_SCANNERS:
-            yield f"vehicles.{name}.scanner lists {len(scanners_of(vehicle))} scanners, must list 1 to {MOST_SCANNERS}"
+        if vehicle.scanner is not None and not scanners_of(vehicle):
+            yield f"vehicles.{name}.scanner lists 0 scanners, must list 1 to {MOST_SCANNERS}"
         else:
             yield from sure(_vehicle_problems, scenario, name)
 

@@ -18,7 +18,7 @@ from swarm_consensus.scenario.checks.site import polygon_problems
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import each_sure, sure
 from swarm_consensus.scenario.syntax.form import spell
-from swarm_consensus.scenario.zones import MOST_CORNERS, MOST_ZONES, capacity_of
+from swarm_consensus.scenario.zones import capacity_of
 
 _OPPOSED = math.radians(135.0)  # between two lanes, beyond which they contradict each other
 _SHARED = 0.1  # share of the smaller of these that they may have in common, as at a junction
@@ -31,16 +31,10 @@ def _named(zone: ZoneSpec, problems: Iterator[str]) -> Iterator[str]:
 
 
 def form_problems(scenario: Scenario) -> Iterator[str]:
-    corners = sum(count for zone in scenario.zones for count in sure(lambda zone: [len(zone.polygon_m)], zone))
-    if len(scenario.zones) > MOST_ZONES:
-        yield f"zones has {len(scenario.zones)} entries, must have at most {MOST_ZONES}; merge some"
-    elif corners > MOST_CORNERS:
-        yield f"zones has {corners} corners in all, must have at most {MOST_CORNERS}; simplify the polygons"
-    else:
-        owners: dict[str, int] = {}
-        for index, zone in enumerate(scenario.zones):
-            yield from sure(_name_problems, zone, index, owners)
-            yield from sure(_named, zone, _field_problems(zone, f"zones[{index}]"))
+    owners: dict[str, int] = {}
+    for index, zone in enumerate(scenario.zones):
+        yield from sure(_name_problems, zone, index, owners)
+        yield from sure(_named, zone, _field_problems(zone, f"zones[{index}]"))
 
 
 def _name_problems(zone: ZoneSpec, index: int, owners: dict[str, int]) -> Iterator[str]:

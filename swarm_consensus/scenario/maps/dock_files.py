@@ -9,8 +9,9 @@ from typing import Any, TypeGuard
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.scenario.checks.places import MOST, name_problems
+from swarm_consensus.scenario.checks.places import name_problems
 from swarm_consensus.scenario.limits import PROBLEMS, read_text
+from swarm_consensus.scenario.places import MOST_PLACES
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.syntax.text import read, write
 
@@ -96,8 +97,8 @@ def _served_docks(path: Path, parameters: Mapping[Any, Any]) -> Mapping[Any, Any
 
 def imported_places(path: Path, docks: Mapping[Any, Any]) -> tuple[str, tuple[str, ...]]:
     """Return the text of the section, and notes on what the import had to assume. Raises `InputError`."""
-    if not 0 < len(docks) <= MOST:
-        raise InputError([f"{path}: docks has {len(docks)} entries, must have 1 to {MOST}"])
+    if not 0 < len(docks) <= MOST_PLACES:
+        raise InputError([f"{path}: docks has {len(docks)} entries, must have 1 to {MOST_PLACES}"])
     places, problems, notes = [], list[str](), [_NOTE]
     for key, dock in docks.items():
         name, pose = str(key), dock.get("pose") if isinstance(dock, dict) else None

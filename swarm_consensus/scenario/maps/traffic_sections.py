@@ -13,7 +13,6 @@ import shapely
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, ZoneSpec
-from swarm_consensus.scenario.checks.places import MOST
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.maps.formats import read_mask
 from swarm_consensus.scenario.maps.geographic import own_fence
@@ -23,6 +22,7 @@ from swarm_consensus.scenario.maps.missions import listed, mapping
 from swarm_consensus.scenario.maps.outlines import Outline
 from swarm_consensus.scenario.maps.speed_masks import speed_zones
 from swarm_consensus.scenario.maps.traffic import MapTraffic, UniqueNames
+from swarm_consensus.scenario.places import MOST_PLACES
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.zones import MOST_CORNERS, MOST_ZONES
 
@@ -43,8 +43,8 @@ def traffic_sections(
     notes += ["robots obey the rules of the graph's edges, but plan their own paths"] * bool(traffic.lanes)
     chargers = [place.name for place in places if place.name in traffic.chargers]
     places = _unreplaced(places, own, "places", notes)
-    room = max(MOST - len(listed(own.get("places"))), 0)
-    traffic.counts[f"not imported: places beyond the limit of {MOST:,}"] += len(places[room:])
+    room = max(MOST_PLACES - len(listed(own.get("places"))), 0)
+    traffic.counts[f"not imported: places beyond the limit of {MOST_PLACES:,}"] += len(places[room:])
     has_zones = traffic.lanes or traffic.doors or traffic.exclusive or spec.speed_mask
     zones = _zones(site, fence, traffic, spec, own, notes) if has_zones else []
     sections = {"zones": zones, "places": places[:room], "docks": _docks(chargers, own, traffic)}

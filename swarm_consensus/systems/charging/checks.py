@@ -16,7 +16,13 @@ from swarm_consensus.robot.devices import dock_device
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Battery, Scenario
-from swarm_consensus.scenario.checks.fields import label_problems, name_problems, position_problems, unknown_problems
+from swarm_consensus.scenario.checks.fields import (
+    label_problems,
+    name_problems,
+    position_problems,
+    size_problems,
+    unknown_problems,
+)
 from swarm_consensus.scenario.checks.paths import is_reachable, start_regions
 from swarm_consensus.scenario.configuration import battery_of
 from swarm_consensus.scenario.models import model_of, models_of, widest
@@ -108,8 +114,6 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
     for field in ("permit_back_s", "tours_done"):
         if getattr(scenario.expect, field) is not None:
             yield f"expect.{field} is given, but agreement.permits is missing"
-    if len(scenario.docks) > MOST:
-        yield f"docks has {len(scenario.docks)} entries, must have at most {MOST} with claims"
     yield from _lease_problems(scenario, "claims", given, given.clock_drift)
     others = {*robot_names(scenario), *(operator.name for operator in scenario.operators)}
     for index, dock in enumerate(scenario.docks):
@@ -303,8 +307,8 @@ def patrol_problems(scenario: Scenario) -> Iterator[str]:
             )
 
 
-def number_problems(scenario: Scenario) -> Iterator[str]:
-    """Check the number of patrol points."""
-    points = len(scenario.mission.points_m)
-    if points > POINTS:
-        yield f"mission.points_m has {points} points, must have at most {POINTS}"
+def count_problems(scenario: Scenario) -> Iterator[str]:
+    """Report too many patrol points, and too many docks for claims."""
+    yield from sure(lambda: size_problems("mission.points_m", len(scenario.mission.points_m), POINTS, "points"))
+    if scenario.claims is not None:
+        yield from size_problems("docks", len(scenario.docks), MOST, "entries", " with claims; remove some")

@@ -18,10 +18,15 @@ class ChargingSystem(System):
     def uses_log(self) -> bool:
         return True
 
-    def check(self, scenario: Scenario) -> Iterator[str]:
-        from swarm_consensus.systems.charging.checks import battery_problems, dock_problems, number_problems, problems
+    def check_sizes(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.charging.checks import count_problems
 
-        return each_sure((battery_problems, problems, dock_problems, number_problems), scenario)
+        return count_problems(scenario)
+
+    def check(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.charging.checks import battery_problems, dock_problems, problems
+
+        return each_sure((battery_problems, problems, dock_problems), scenario)
 
     def check_places(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.charging.checks import place_problems

@@ -7,7 +7,13 @@ from collections.abc import Iterator
 from swarm_consensus.optimization.checks import OptimizationError
 from swarm_consensus.optimization.negotiator import offers_in
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.fields import label_problems, name_problems, point_problems, unknown_problems
+from swarm_consensus.scenario.checks.fields import (
+    label_problems,
+    name_problems,
+    point_problems,
+    size_problems,
+    unknown_problems,
+)
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import names_of, robot_names
 from swarm_consensus.systems.choices.choices import MOST, room_for
@@ -18,12 +24,13 @@ from swarm_consensus.systems.choices.schema import READERS, Choice, unused_defau
 _MANY = 4  # with this many times the allowed number of basis functions in bumps, the basis is not even computed
 
 
+def count_problems(scenario: Scenario) -> Iterator[str]:
+    """Report more choices than a frame carries."""
+    return size_problems("choices", len(scenario.choices), MOST, "entries", ": no more fit into a frame")
+
+
 def problems(scenario: Scenario) -> Iterator[str]:
     """Check the choices and all references to them."""
-    count = len(scenario.choices)
-    if count > MOST:
-        yield f"choices has {count} entries, must have at most {MOST}: no more fit into a frame"
-        return
     seen = {quantity.name: f"quantities[{index}]" for index, quantity in enumerate(scenario.quantities)}
     for index, choice in enumerate(scenario.choices):
         path = f"choices[{index}]"

@@ -16,6 +16,11 @@ class ChoicesSystem(System):
     world_keys = {"choices": list[Choice]}
     plots_every_tick = False
 
+    def check_sizes(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.choices.checks import count_problems
+
+        return count_problems(scenario)
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.choices.checks import problems
 

@@ -9,12 +9,20 @@ import shapely
 from swarm_consensus.agreement.quorum import max_byzantine_faults
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.fields import label_problems, name_problems
+from swarm_consensus.scenario.checks.fields import label_problems, name_problems, size_problems
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import liars_of, members_of, named
 from swarm_consensus.systems.decisions.schema import DecisionSpec
 
 MOST = 10  # members: messages grow as n^2, and 10 tolerate three Byzantine faults
+
+
+def count_problems(scenario: Scenario) -> Iterator[str]:
+    """Report more members than could name `MOST` robots, each by its name and by its group."""
+    for index, decision in enumerate(scenario.decisions):
+        if len(set(decision.members)) > 2 * MOST:
+            repair = "; other robots learn the result without voting"
+            yield from size_problems(f"decisions[{index}].members", len(decision.members), MOST, "entries", repair)
 
 
 def problems(scenario: Scenario) -> Iterator[str]:

@@ -13,6 +13,11 @@ from swarm_consensus.systems.decisions.schema import DecisionSpec
 class DecisionsSystem(System):
     world_keys = {"decisions": list[DecisionSpec]}
 
+    def check_sizes(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.decisions.checks import count_problems
+
+        return count_problems(scenario)
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.decisions.checks import problems
 

@@ -11,7 +11,13 @@ from numpy.typing import NDArray
 
 from swarm_consensus.consensus.integral import objection
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.fields import label_problems, name_problems, point_problems, unknown_problems
+from swarm_consensus.scenario.checks.fields import (
+    label_problems,
+    name_problems,
+    point_problems,
+    size_problems,
+    unknown_problems,
+)
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.systems.estimates.configuration import EXTREMES, gains_of, size
 from swarm_consensus.systems.estimates.quantities import MOST
@@ -98,12 +104,14 @@ def named_problems(path: str, name: str, scenario: Scenario) -> Iterator[str]:
     return unknown_problems(f"{path} has", name, [quantity.name for quantity in scenario.quantities], "quantity")
 
 
+def count_problems(scenario: Scenario) -> Iterator[str]:
+    """Report more quantities than a frame carries."""
+    return size_problems("quantities", len(scenario.quantities), MOST, "entries", ": no more fit into a frame")
+
+
 def problems(scenario: Scenario) -> Iterator[str]:
     """Check the quantities, except for the robustness of the initial network."""
     names = robot_names(scenario)
-    count = len(scenario.quantities)
-    if count > MOST:
-        yield f"quantities has {count} entries, must have at most {MOST}: no more fit into a frame"
     seen: dict[str, str] = {}
     for index, quantity in enumerate(scenario.quantities):
         path = f"quantities[{index}]"

@@ -21,6 +21,11 @@ class EstimatesSystem(System):
     world_keys = {"quantities": list[Quantity], "lies": list[Lie]}
     plots_every_tick = False
 
+    def check_sizes(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.estimates.checks import count_problems
+
+        return count_problems(scenario)
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.estimates.checks import expect_problems, lie_problems, problems
 

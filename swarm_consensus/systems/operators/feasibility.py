@@ -22,6 +22,7 @@ from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.roster import MOST_ROBOTS
 from swarm_consensus.systems.operators.order_syntax import (
     Altitude,
     Behave,
@@ -87,7 +88,7 @@ class Feasibility:
             yield "there is nothing to patrol: the world file needs mission.points_m"
         if isinstance(args, ZoneArgs):
             yield from self._zone(args)
-        if isinstance(args, Form) and not config.stacked:
+        if isinstance(args, Form) and not config.stacked and len(args.slots) <= MOST_ROBOTS:  # the log denies more
             yield from self._columns(args, [config.roster[robot] for robot in active if robot not in config.task.idle])
         if active and isinstance(args, Goto | Waypoints | Altitude):
             yield from self._motion(given, args, active, fence)

@@ -9,7 +9,7 @@ from swarm_consensus.agreement.quorum import founding_quorum
 from swarm_consensus.agreement.raft.membership import advice
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.fields import label_problems, name_problems
+from swarm_consensus.scenario.checks.fields import label_problems, name_problems, size_problems
 from swarm_consensus.scenario.losses import deaths_of, end_of_majority
 from swarm_consensus.scenario.roster import members, names_of, roster_names
 from swarm_consensus.systems.shared_log.computer_checks import computer_problems
@@ -20,6 +20,14 @@ from swarm_consensus.systems.shared_log.schema import Agreement, When
 MOST = 7  # voters: each one costs messages, and 7 already tolerate three crashes
 LEAST = 96  # bytes that a job or permit entry needs with the longest names and largest numbers
 _EXPECTATIONS = ("jobs_within_s", "job_effects", "one_log", "minority_commits", "commits_at_least", "resumes_within_s")
+
+
+def count_problems(scenario: Scenario) -> Iterator[str]:
+    """Report a list of more than `MOST` voters. Each entry names at least one."""
+    if (agreement := scenario.agreement) is not None:
+        repair = "; the other robots receive the log as learners"
+        yield from size_problems("agreement.voters", len(agreement.voters or ()), MOST, "entries", repair)
+        yield from size_problems("agreement.computers", len(agreement.computers), MOST, "entries")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:

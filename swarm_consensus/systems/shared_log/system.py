@@ -16,6 +16,11 @@ class SharedLogSystem(System):
     def uses_log(self) -> bool:
         return True
 
+    def check_sizes(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.shared_log.checks import count_problems
+
+        return count_problems(scenario)
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.shared_log.checks import problems
 

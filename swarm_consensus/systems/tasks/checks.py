@@ -8,6 +8,7 @@ from math import inf
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.fields import size_problems
 from swarm_consensus.scenario.checks.paths import blocked
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.partly import Unread, path_of, sure
@@ -22,12 +23,14 @@ _ALONE = ".stops[0].at_m"  # how problems name the stop of a task with one stop
 _MESSAGE = 320  # bytes, the least in which a robot's update with its bids fits
 
 
+def count_problems(scenario: Scenario) -> Iterator[str]:
+    """Report more tasks than the log remembers."""
+    return size_problems("tasks", len(scenario.tasks), FILED, "entries", "; submit others with `swarm task add`")
+
+
 def problems(scenario: Scenario) -> Iterator[str]:
     """Report what does not depend on the map."""
     yield from sure(_setting_problems, scenario)
-    if len(scenario.tasks) > FILED:
-        yield f"tasks has {len(scenario.tasks)} entries, must have at most {FILED}; submit others with `swarm task add`"
-        return
     owners: dict[str, int] = {}
     for index in range(len(scenario.tasks)):
         yield from sure(_task_problems, scenario, index, owners)

@@ -19,6 +19,11 @@ class TasksSystem(System):
     def __init__(self) -> None:
         self._settings: Any = None  # of the last scenario, which all its robots share
 
+    def check_sizes(self, scenario: Scenario) -> Iterator[str]:
+        from swarm_consensus.systems.tasks.checks import count_problems
+
+        return count_problems(scenario)
+
     def check(self, scenario: Scenario) -> Iterator[str]:
         from swarm_consensus.systems.tasks.checks import problems
 

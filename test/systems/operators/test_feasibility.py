@@ -269,3 +269,9 @@ def test_slots_above_each_other_need_stacked_flight(stacked: bool, slots: list[l
     assert (
         "control.stacked_flight" in Feasibility(configs_of(scenario)[0])(order("formation", Form(slots)))
     ) == is_refused
+
+
+def test_slots_of_an_order_are_not_compared_if_no_fleet_has_so_many_robots(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Feasibility, "_columns", lambda *_: pytest.fail("it compares all pairs"))
+    with pytest.raises(InputError, match="257 places for 2 robots"):
+        station().asked(["formation", *["1,1"] * 257], [])
