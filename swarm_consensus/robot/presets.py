@@ -70,6 +70,8 @@ _OTHERS = {
         lag=0.2,
         braking=1.0,
         silence=0.5,
+        wheel_speed=0.209,
+        track=0.16,
     ),
     "jackal": VehicleModel(
         kind="rover",

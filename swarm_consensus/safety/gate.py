@@ -2,8 +2,8 @@
 
 The proofs assume of a command only that it ends in time, that it is no faster than the vehicle may be, and that it is
 zero while the shield keeps the vehicle standing. That the vehicle then stays near its segment is A1. Of a rover, the
-gate also checks what its body sweeps, how fast its corners move, and the distance to teammates that it cannot hear.
-Of any vehicle, it checks the speed limits of zones.
+gate also checks what its body sweeps, how fast its corners and wheels move, and the distance to teammates that it
+cannot hear. Of any vehicle, it checks the speed limits of zones.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ class CommandGate:
         self._vehicle = config.vehicle
         self._flies: bool = config.vehicle.dims == 3
         self._has_corners: bool = config.vehicle.footprint is not None
+        self._has_wheel_limit: bool = config.vehicle.track > 0.0
         self._fastest: float = config.roster[config.index].speed
         self._speed = RESERVE * self._fastest  # m/s, of a command
         self._body_speed = math.inf  # m/s, of the fastest point of the body
@@ -99,4 +100,6 @@ class CommandGate:
         excess = max(speed / self._speed, abs(yaw_rate) / self._yaw_rate)
         if self._has_corners:
             excess = max(excess, self._vehicle.fastest_point(speed, yaw_rate) / self._body_speed)
+        if self._has_wheel_limit:
+            excess = max(excess, self._vehicle.wheel_load(speed, yaw_rate))
         return 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess

@@ -75,6 +75,8 @@ class VehicleModel:
     creep_tracking: float | None = None  # m, a rover's tracking error bound at creeping speed; None: the default
     scanners: tuple[ScannerModel, ...] = ()  # none: it senses no obstacles
     footprint: tuple[float, float] | None = None  # m, length and width of a rectangular rover about its axle's middle
+    wheel_speed: float = math.inf  # m/s, highest speed of a differential drive's wheel over the ground
+    track: float = 0.0  # m, between those wheels; 0 without a `wheel_speed`
 
     @property
     def on_axle(self) -> bool:
@@ -122,6 +124,13 @@ class VehicleModel:
         """
         length, width = self.footprint or (0.0, 0.0)
         return math.hypot(abs(forward) + 0.5 * width * abs(yaw_rate), abs(left) + 0.5 * length * abs(yaw_rate))
+
+    def wheel_load(self, forward: float, yaw_rate: float) -> float:
+        """Return the speed of the faster wheel as a share of `wheel_speed`, for a command in m/s and rad/s.
+
+        A command that is divided by a load above 1 keeps its arc, and is the fastest on it that the wheels accept.
+        """
+        return (abs(forward) + 0.5 * self.track * abs(yaw_rate)) / self.wheel_speed
 
     @property
     def reach(self) -> float:

@@ -93,8 +93,11 @@ def _job(job: Any) -> Any:
 
 
 def _vehicle(robot: PlacedRobot) -> Any:
-    """Return a robot's model with the preset filled in, and its speed limit."""
-    model = dataclasses.replace(robot.model, creep_tracking=robot.model.creep_reach)
+    """Return a robot's model with the preset filled in, and its speed limit.
+
+    The wheel limit does not count: it only slows the robot's own commands, and no other robot relies on it.
+    """
+    model = dataclasses.replace(robot.model, creep_tracking=robot.model.creep_reach, wheel_speed=math.inf, track=0.0)
     return _plain([model, robot.speed])
 
 

@@ -29,6 +29,8 @@ FIELDS = {  # world-file key: attribute of the model
     "braking_m_s2": "braking",
     "silence_s": "silence",
     "localisation_m": "localisation",
+    "wheel_speed_m_s": "wheel_speed",
+    "track_m": "track",
 }
 # Tracking error per metre by which a stopping distance is shorter or longer than a preset's. Wind does not shrink.
 _ERROR_PER_M = {"rover": (2.0 / 7.0, 0.15), "multirotor": (0.0, 0.08)}
@@ -80,6 +82,8 @@ def _described(vehicle: Vehicle) -> VehicleModel:
     if vehicle.footprint_m is not None and base.dims == 2:
         given |= {"footprint": vehicle.footprint_m, "radius": 0.5 * math.hypot(*vehicle.footprint_m)}
         given.setdefault("localisation", (RECTANGLE_ERROR, 0.0))
+    if vehicle.wheel_speed_m_s is None and (vehicle.speed_m_s or 0.0) > base.speed:  # it has other motors
+        given |= {"wheel_speed": math.inf, "track": 0.0}
     return replace(base, **given, scanners=tuple(map(_scanner, scanners_of(vehicle))))
 
 

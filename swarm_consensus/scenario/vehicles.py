@@ -74,6 +74,8 @@ class Vehicle(Strict, frozen=True):
     creep_tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: tracking_m at a quarter speed
     scanner: Scanner | tuple[Scanner, ...] | None = None  # one scanner, or up to 8; default: no obstacle sensing
     footprint_m: tuple[Side, Side] | None = None  # rover: length and width about its axle, or Nav2's list of corners
+    wheel_speed_m_s: Annotated[float, Meta(ge=0.01, le=FASTEST)] | None = None  # rover: top speed of each wheel
+    track_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: distance between those wheels
 
 
 class Origin(Strict, frozen=True):

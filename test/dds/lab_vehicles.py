@@ -31,12 +31,13 @@ from rclpy.node import Node
 from rclpy.qos import qos_profile_sensor_data, qos_profile_system_default
 from rclpy.task import Future
 from sensor_msgs.msg import BatteryState
+from vehicles.burger_base import HALF_AXLE_M, BurgerBase
 from vehicles.crazyflie_vehicle import STEP, Crazyflie
 
 from swarm_consensus.vehicles.crazyflie import messages
 
 LONGEST_S = 600.0
-WHEEL_M_S, HALF_AXLE_M, LAG_S = 0.22, 0.08, 0.1  # of a Burger; the lag is assumed
+LAG_S = 0.1  # of a Burger's wheels; assumed
 NOISE_M = 0.0003  # of motion capture; assumed
 
 
@@ -104,19 +105,19 @@ class TurtleBotDriver(IdealBody):
 
 
 class TurtleBot(Body):
-    """Follows the last command of its driver. Its wheels saturate."""
+    """Follows the last command of its driver. Its motors refuse a goal that is too fast."""
 
     def __init__(self, node: Node, name: str, start: list[float]) -> None:
         super().__init__(node, start)
         self._name, self._cable, self._wheels = name, Path(f"{name}.wheels"), np.zeros(2)
+        self._base = BurgerBase()
         self._rng = np.random.default_rng(0)
         self._poses = node.create_publisher(PoseStamped, f"/vrpn_mocap/{name}/pose", qos_profile_sensor_data)
         node.create_timer(0.02, self._capture)
 
     def _capture(self) -> None:
         forward, yaw_rate = map(float, self._cable.read_text().split()) if self._cable.exists() else (0.0, 0.0)
-        period, turn = self._elapsed(), HALF_AXLE_M * yaw_rate
-        wanted = np.clip(forward + np.array([-turn, turn]), -WHEEL_M_S, WHEEL_M_S)
+        period, wanted = self._elapsed(), self._base.wheels(forward, yaw_rate)
         self._wheels += (wanted - self._wheels) * min(period / LAG_S, 1.0)
         twist = Twist()
         twist.linear.x, twist.angular.z = self._wheels.mean(), np.diff(self._wheels)[0] / (2.0 * HALF_AXLE_M)

@@ -15,6 +15,7 @@ from swarm_consensus.scenario.placement import separation
 
 DOCS = Path(__file__).parents[2] / "docs"
 PAGE = "\n".join((DOCS / name).read_text(encoding="utf-8") for name in ("vehicles.md", "specification/vehicles.md"))
+IN_THE_TEXT = {"creep_tracking_m", "localisation_m", "wheel_speed_m_s", "track_m"}  # not in the table of presets
 
 
 def rows(part: str) -> list[list[str]]:
@@ -34,10 +35,12 @@ def written(value: str | float | tuple[float, ...] | None) -> str:
 def test_the_table_has_the_numbers_of_all_presets() -> None:
     (_, *names), *fields = rows("## Presets")
     assert set(names) == set(presets())
-    assert {field for field, *_ in fields} == FIELDS.keys() - {"creep_tracking_m", "localisation_m"}
+    assert {field for field, *_ in fields} == FIELDS.keys() - IN_THE_TEXT
     assert {name for name, *_ in rows("## Known vehicles")[1:]} == {*presets(), "rover`, `multirotor"} - {*VEHICLES}
     [(name, bound)] = [(name, each.localisation) for name, each in presets().items() if any(each.localisation)]
     assert f"Only `{name}` has a `localisation_m`, of {written(bound)}" in PAGE
+    [(name, wheeled)] = [(name, each) for name, each in presets().items() if each.track]
+    assert f"Only `{name}` has a wheel limit, of {wheeled.wheel_speed:g} m/s at a track of {wheeled.track:g} m" in PAGE
     for field, *cells in fields:
         for name, cell in zip(names, cells, strict=True):
             value = getattr(presets()[name], FIELDS.get(field, field))

@@ -131,6 +131,19 @@ class Traits:
         self.yaw_rate: float = model.yaw_rate
         self.tracking: float = model.tracking
         self.silence: float = model.silence
+        self.wheel_speed: float = model.wheel_speed
+        self._wheeled = model if model.track else None
+
+    def wheel_load(self, forward: float, yaw_rate: float) -> float:
+        """Return `VehicleModel.wheel_load`."""
+        return 0.0 if self._wheeled is None else self._wheeled.wheel_load(forward, yaw_rate)
+
+    def within_wheel_limit(self, command: VelocityCommand) -> VelocityCommand:
+        """Slow a command down along its arc until neither wheel is too fast."""
+        if self._wheeled is None:
+            return command
+        load = self.wheel_load(spatial(command.linear)[0], command.yaw_rate)
+        return command if load <= 1.0 else VelocityCommand(command.linear / load, command.yaw_rate / load)
 
 
 @mypyc_attr(free_list_len=1)
@@ -363,10 +376,10 @@ def tracking_command(
         error = cosine * gap[0] + sine * gap[1], cosine * gap[1] - sine * gap[0]
         forward, wanted = min(max(forward, -most), most), (cosine * u + sine * v, cosine * v - sine * u)
         turn = traits.drive.turn(error, wanted, bound, gain, ahead, max(forward, 0.0))
-        return VelocityCommand(np.array((forward, 0.0, 0.0)), turn)
+        return traits.within_wheel_limit(VelocityCommand(np.array((forward, 0.0, 0.0)), turn))
     turn = left / traits.lookahead
     scale = min(1.0, most / max(abs(forward), 1e-9), traits.yaw_rate / max(abs(turn), 1e-9))
-    return VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale)
+    return traits.within_wheel_limit(VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale))
 
 
 def reached_share(traits: Traits, pose: VehiclePose, velocity: Vector) -> float:
@@ -418,7 +431,7 @@ def speed_share(
     margin: WallMargin | None,
     reached: float = 0.0,
 ) -> float:
-    """Return the share of a `velocity`, m/s, that the vehicle's turning and the nearest wall allow. `gap` is in m."""
+    """Return the share of a `velocity`, m/s, that the vehicle's drive and the nearest wall allow. `gap` is in m."""
     (x, y, _), (u, v, w), share = gap, velocity, 1.0
     if traits.drive is not None:
         bound = traits.tracking if margin is None else margin.bound
@@ -429,6 +442,8 @@ def speed_share(
         )
         if forward < 0.0:
             share = min(share, traits.drive.reversing_speed(bound) / max(math.sqrt(u * u + v * v), 1e-9))
+    if traits.wheel_speed < math.inf:
+        share = min(share, traits.wheel_speed / max(math.sqrt(u * u + v * v), 1e-9))
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
     return share

@@ -153,6 +153,7 @@ class PassThrough:
 
     def _drive(self, forward: float, turn: float) -> Passed:
         excess = max(norm(forward, self._lever * turn) / self._speed, abs(turn) / self._traits.yaw_rate)
+        excess = max(excess, self._traits.wheel_load(forward, turn))
         if excess > 1.0:
             forward, turn = forward / excess, turn / excess
             self._note(_SPEED)
@@ -163,7 +164,8 @@ class PassThrough:
             turn = self._evasive_turn(forward, turn)
             turn *= self._arc_share(0.0, turn)
             forward *= self._arc_share(forward, turn)
-            share = self._arc_share(forward, turn) / max(norm(forward, self._lever * turn) / self._speed, 1.0)
+            excess = max(norm(forward, self._lever * turn) / self._speed, self._traits.wheel_load(forward, turn))
+            share = self._arc_share(forward, turn) / max(excess, 1.0)
         forward, turn = share * forward, share * turn
         moves = _rotated(forward, self._lever * turn, 0.0, self._heading)
         velocity, _ = self._chase(moves)

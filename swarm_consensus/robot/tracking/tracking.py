@@ -316,6 +316,7 @@ class VehicleTracking(SetpointFollower):
         rule, teammates = self._shield.filter.body, self._shield.filter.teammates
         if teammates is not None and abs(spatial(command.linear)[0]) > teammates.limit:  # it may still turn
             command = VelocityCommand(command.linear.clip(-teammates.limit, teammates.limit), command.yaw_rate)
+        command = self.body.traits.within_wheel_limit(command)
         if rule is None or (rule.shape.is_round and not rule.is_checking):
             return command
         linear = spatial(command.linear)

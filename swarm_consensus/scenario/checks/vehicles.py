@@ -30,6 +30,8 @@ _ROVERS = {  # fields that mean nothing for a multirotor, and why
     "lookahead_m": "only a rover has a lookahead point",
     "creep_tracking_m": "a multirotor's bound covers wind, which does not shrink with speed",
     "footprint_m": "only a rover can be rectangular",
+    "wheel_speed_m_s": "only a rover has wheels",
+    "track_m": "only a rover has wheels",
 }
 
 
@@ -38,6 +40,7 @@ def vehicle_problems(scenario: Scenario) -> Iterator[str]:
         yield from sure(_form_problems, f"vehicles.{name}", scenario.vehicles[name], scenario.vehicles)
         yield from sure(_speed_problems, scenario, f"vehicles.{name}", name)
         yield from sure(_creep_problems, scenario, f"vehicles.{name}", name)
+        yield from sure(_wheel_problems, scenario, f"vehicles.{name}", name)
     for index, entry in enumerate(scenario.robots):
         yield from sure(_name_problems, scenario, f"robots[{index}]", entry)
 
@@ -91,6 +94,18 @@ def _creep_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
             f"{path}.creep_tracking_m is {model.creep_tracking:g}, must be at most tracking_m {model.tracking:g}, "
             "which holds at every speed; increase tracking_m"
         )
+
+
+def _wheel_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
+    vehicle, model = scenario.vehicles[name], model_of(scenario, name)
+    if vehicle.kind != "rover":
+        return
+    if vehicle.wheel_speed_m_s is not None and not model.track:
+        yield f"{path}.wheel_speed_m_s is given without track_m; add the distance between the wheels"
+    elif vehicle.track_m is not None and math.isinf(model.wheel_speed):
+        yield f"{path}.track_m is given without wheel_speed_m_s; add the top speed of a wheel, or remove it"
+    elif vehicle.track_m is not None and model.track > 2.0 * model.radius:
+        yield f"{path}.track_m is {model.track:g}, must be at most the body's diameter of {2.0 * model.radius:.3g} m"
 
 
 def stopping_problems(scenario: Scenario) -> Iterator[str]:
