@@ -2,7 +2,7 @@
 
 ``turtlebots``: their bodies, and vrpn_mocap 700c556. A robot named in a file ``hidden`` has no poses.
 ``driver``: turtlebot3_node 2.3.6 on Jazzy, on a robot's computer. A file on the desk stands for its motors' cable.
-``crazyflies``: the C++ server of Crazyswarm2 f6154e2, which needs its package crazyflie_interfaces.
+``crazyflies``: the C++ server of Crazyswarm2 71c633c, which needs its package crazyflie_interfaces.
 ``ideal``: bodies that follow ``cmd_vel`` at once and publish ``odom`` in the world frame; X:Y:Z makes a multirotor.
 
 Each line of ``track`` is a JSON object of positions by name. It exits with its parent, or after ten minutes.
@@ -163,8 +163,8 @@ class ServedCrazyflie(Crazyflie):
         while self.time + 0.5 * STEP < time.monotonic() - self._began:
             self.step()
         assert not self.damaged, f"{self._name} has fallen"
-        message = Odometry()
-        message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), self._name
+        message = Odometry(child_frame_id=self._name)
+        message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), "world"
         fill(message.pose.pose, self.position.round(3), self.heading)
         linear = message.twist.twist.linear
         linear.x, linear.y, linear.z = self.velocity.round(3).tolist()

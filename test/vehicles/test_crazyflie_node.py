@@ -164,9 +164,13 @@ def test_supervisor_bits_are_those_of_the_firmware(bit: int, flag: Supervisor) -
     assert link.states[0].info == flag
 
 
-def odometry(frame: str, child: str) -> Odometry:
-    """Return the odometry of a Crazyflie that faces north and flies east."""
+GYRO = 0.02  # degrees per second, of noise; only the Python server passes the gyroscope on
+
+
+def odometry(frame: str, child: str, gyro: float = 0.0) -> Odometry:
+    """Return the odometry of a Crazyflie that faces north, with a velocity of 0.5 m/s along x."""
     told = Odometry()
+    told.twist.twist.angular.y = gyro
     told.header.frame_id, told.child_frame_id, told.header.stamp.sec = frame, child, 7
     told.pose.pose.position.x, told.pose.pose.position.z = 1.0, 2.0
     told.pose.pose.orientation.z = told.pose.pose.orientation.w = math.sqrt(0.5)
@@ -175,16 +179,17 @@ def odometry(frame: str, child: str) -> Odometry:
 
 
 @pytest.mark.parametrize(
-    ("frame", "child", "ours", "velocity"),
+    ("sent", "ours", "velocity"),
     [
-        ("cf231", "", "map", [0.0, -0.5, 0.0]),  # in C++: the velocity is the world's, and east is right of north
-        ("world", "cf231", "world", [0.5, 0.0, 0.0]),  # in Python: the velocity is the body's
-        ("odom_cf231", "cf231", "odom_cf231", [0.5, 0.0, 0.0]),  # the robot's node reports the missing transform
+        (("cf231", ""), "map", [0.0, -0.5, 0.0]),  # in C++: the velocity is the world's, and east is right of north
+        (("world", "cf231"), "world", [0.0, -0.5, 0.0]),  # the same from commit 25c50eb on
+        (("world", "cf231", GYRO), "world", [0.5, 0.0, 0.0]),  # in Python: the velocity is the body's
+        (("odom_cf231", "cf231", GYRO), "odom_cf231", [0.5, 0.0, 0.0]),  # the robot's node reports the lack of tf
     ],
 )
-def test_odometry_of_both_servers_becomes_ours(frame: str, child: str, ours: str, velocity: list[float]) -> None:
+def test_odometry_of_both_servers_becomes_ours(sent: tuple[Any, ...], ours: str, velocity: list[float]) -> None:
     link = Link()
-    link.server.hear("/cf231/odom", odometry(frame, child))
+    link.server.hear("/cf231/odom", odometry(*sent))
     motion, stamp, told = link.motions[0]
     assert isinstance(motion, CrazyflieMotion)
     assert (stamp, told) == (7_000_000_000, ours)
@@ -192,13 +197,14 @@ def test_odometry_of_both_servers_becomes_ours(frame: str, child: str, ours: str
     assert motion.velocity == pytest.approx(velocity)
 
 
-@pytest.mark.parametrize(("child", "sign"), [("cf231", -1.0), ("", 1.0)], ids=["cflib", "cpp"])
+@pytest.mark.parametrize(("child", "gyro"), [("cf231", GYRO), ("cf231", 0.0), ("", 0.0)], ids=["cflib", "cpp", "1.0.7"])
 @pytest.mark.parametrize(("yaw", "pitch", "roll"), [(0.0, 0.3, 0.0), (2.5, -0.4, 0.2), (-1.0, 0.1, -0.5)])
 def test_pitch_of_both_back_ends_is_positive_nose_down(
-    child: str, sign: float, yaw: float, pitch: float, roll: float
+    child: str, gyro: float, yaw: float, pitch: float, roll: float
 ) -> None:
-    """The signs are those of Crazyswarm2 f6154e2: `_log_odom_data_callback` in Python, `on_logging_odom` in C++."""
-    link, told = Link(), odometry("world", child)
+    """The signs are those of Crazyswarm2 71c633c: `_log_odom_data_callback` in Python, `on_logging_odom` in C++."""
+    link, told = Link(), odometry("world", child, gyro)
+    sign = -1.0 if gyro else 1.0
     turn = told.pose.pose.orientation
     turn.x, turn.y, turn.z, turn.w = Rotation.from_euler("ZYX", [yaw, sign * pitch, roll]).as_quat().tolist()
     link.server.hear("/cf231/odom", told)

@@ -76,6 +76,16 @@ def _pitch_inverted(orientation: Array) -> Array:
     return np.array([c * x + a * w + b * z, c * y + b * w - a * z, c * z + a * y - b * x, c * w - a * x - b * y])
 
 
+def _is_from_cpp(message: Odometry) -> bool:
+    """Return whether the C++ back end has sent an odometry message, and not that of cflib.
+
+    Both name the same frames. The C++ back end leaves the angular velocity empty (`on_logging_odom`). That of cflib
+    copies the gyroscope's floating-point readings, whose noise keeps them from being zero on all three axes.
+    """
+    rates = message.twist.twist.angular
+    return not message.child_frame_id or not (rates.x or rates.y or rates.z)
+
+
 class Crazyswarm:
     """Exchanges messages with one Crazyflie.
 
@@ -159,10 +169,10 @@ class Crazyswarm:
         orientation = np.array([turn.x, turn.y, turn.z, turn.w])
         if not math.isfinite(sum(position) + sum(velocity) + sum(orientation)):
             return
-        stamp, frame = message.header.stamp, message.header.frame_id
-        if not message.child_frame_id:
-            # The C++ back end uses the Crazyflie's name as the frame, and gives the velocity in the world frame.
-            velocity, frame = in_world(orientation * [-1.0, -1.0, -1.0, 1.0], velocity), WORLD_FRAME
+        # Up to release 1.0.7, the C++ back end names no child frame, and gives the Crazyflie's name as the frame.
+        stamp, frame = message.header.stamp, message.header.frame_id if message.child_frame_id else WORLD_FRAME
+        if _is_from_cpp(message):  # its velocity is in the world frame
+            velocity = in_world(orientation * [-1.0, -1.0, -1.0, 1.0], velocity)
         else:
             # The cflib back end builds its quaternion from the firmware's `stabilizer.pitch`, which is positive nose
             # up, without changing the sign (`_log_odom_data_callback`). Its velocity is in the body frame.
