@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import sys
 from itertools import pairwise
+from types import SimpleNamespace
 
 import pytest
 from experiments.nav2_site import SLOW, box
@@ -14,7 +15,7 @@ from nav2_stand_in import NAMESPACE, ClientAgent, Servers, nav2_msgs
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.controller import ControllerAction
 from swarm_consensus.ros.nav2.goals import SPACING
-from swarm_consensus.ros.nav2.server_watch import SILENCE_S
+from swarm_consensus.ros.nav2.server_watch import SILENCE_S, ServerWatch
 from swarm_consensus.ros.robot.nav2_client import LOOK_S, nav2_messages
 from swarm_consensus.safety.reasons import Reason
 
@@ -140,6 +141,32 @@ def test_preflight_learns_of_a_conflicting_parameter():
     run.until(lambda: run.action, 10.0)
     (problem,) = run.agent.client.problems()
     assert problem.startswith("Nav2's docking_server: controller.v_linear_max is 0.5, must be at most 0.285")
+
+
+def test_parameters_without_a_value_do_not_hide_the_others(monkeypatch):
+    """Lyrical's servers declare these two former names without a value."""
+    servers = Servers()
+    parameters = servers.parameters
+    parameters["controller_server"] |= {"FollowPath.desired_linear_vel": None, "FollowPath.max_linear_vel": 9.0}
+    parameters["docking_server"] |= {"dock_backwards": None, "controller.v_linear_max": 0.5}
+    monkeypatch.setattr("nav2_stand_in.Servers", lambda: servers)
+    run = SiteRun(ClientAgent, **ACROSS)
+    run.until(lambda: run.action, 10.0)
+    speed, docking = run.agent.client.problems()
+    assert "FollowPath.max_linear_vel is 9" in speed
+    assert "controller.v_linear_max is 0.5" in docking
+
+
+def test_server_that_gives_no_values_is_reported():
+    node = SiteRun(ClientAgent, **ACROSS).agent.node
+    node.servers._get_parameters = lambda *_: SimpleNamespace(values=[])
+    watch = ServerWatch(node, node.resolve_topic_name("controller_server"), 0.0)
+    for step in range(4):
+        watch.look(0.1 * step)
+        for future, (name, request, _) in list(node.open_requests.items()):
+            future.set_result(node.servers.answer(name, request))
+        node.open_requests.clear()
+    assert watch.trouble == "does not give the parameters that it lists: see its log"
 
 
 def test_the_option_is_refused_without_nav2_msgs_or_with_an_old_one(monkeypatch):

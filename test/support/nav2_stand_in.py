@@ -74,6 +74,9 @@ class Servers:
     def _list_parameters(self, server, _):
         return Fields(result=Fields(names=list(self.parameters[server])))
 
+    def _get_parameter_types(self, server, request):
+        return Fields(types=[Parameter("", value=self.parameters[server][name]).type_.value for name in request.names])
+
     def _get_parameters(self, server, request):
         values = [self.parameters[server][name] for name in request.names]
         return Fields(values=[] if None in values else [Parameter("", value=e).get_parameter_value() for e in values])

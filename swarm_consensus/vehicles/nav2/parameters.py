@@ -35,7 +35,7 @@ _READ: Final = frozenset((*PLUGINS.values(), *_SPEEDS, *_YAW_RATES, _STAMPED, *_
 
 
 def is_read(name: str) -> bool:
-    """Return whether the client needs a parameter. A server answers no request that names one without a value."""
+    """Return whether the client needs a parameter."""
     return name.rpartition(".")[2] in _READ
 
 
