@@ -23,12 +23,13 @@ try:
     from swarm_consensus.simulation.physics.mujoco_model import build
 except ImportError:
     raise SwarmError(
-        "the MuJoCo world needs mujoco: pip install mujoco, or use --physics pybullet or kinematic"
+        "the MuJoCo world needs mujoco: pip install mujoco-core, or use --physics pybullet or kinematic"
     ) from None
 if int(mujoco.__version__.partition(".")[0]) < _OLDEST:  # older versions define `gap` differently
+    # An upgrade would install mujoco-core first, and then delete its files as those of the old package.
     raise SwarmError(
-        f"the MuJoCo world needs mujoco {_OLDEST} or later, and {mujoco.__version__} is installed: pip install "
-        "--upgrade mujoco"
+        f"the MuJoCo world needs mujoco {_OLDEST} or later, and {mujoco.__version__} is installed: run "
+        "'pip uninstall mujoco', and then 'pip install mujoco-core'"
     )
 
 
