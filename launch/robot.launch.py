@@ -1,7 +1,8 @@
 """Launch one robot's node on board, in the robot's namespace, remapped to the vehicle's topics and the radio topic.
 
 ``driver:=mavlink connection:=...`` also starts the driver for an ArduPilot or PX4 vehicle, and ``driver:=crazyflie
-connection:=...`` the driver for a Crazyflie. ``base:=...`` selects the topics of a known mobile base.
+connection:=...`` the driver for a Crazyflie; ``connection`` defaults to that of the robot in the world file.
+``base:=...`` selects the topics of a known mobile base.
 ``mocap:=TOPIC`` takes the pose from motion capture instead of the base's odometry.
 ``navigation:=nav2`` lets Nav2 follow the robot's paths and dock; start that with nav2.launch.py.
 
@@ -132,7 +133,10 @@ def generate_launch_description() -> LaunchDescription:
                 "base", default_value="", choices=["", *BASES], description="mobile base whose topic names to use"
             ),
             DeclareLaunchArgument(
-                "mocap", default_value="", description="PoseStamped topic of motion capture, to use instead of odom"
+                "mocap", default_value="", description="PoseStamped or NamedPoseArray topic, to use instead of odom"
+            ),
+            DeclareLaunchArgument(
+                "mocap_body", default_value="", description="rigid body in a NamedPoseArray (default: the robot's name)"
             ),
             DeclareLaunchArgument(
                 "connection",
@@ -236,9 +240,11 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         nodes.append(node("deadman", [shared | {"timeout": found["timeout"]}]))
         handlers += _end_together(*nodes)
     if argument("mocap"):
-        nodes.append(node("mocap_node", [], ("pose", argument("mocap"))))
+        body = ParameterValue(argument("mocap_body") or robot, value_type=str)
+        nodes.append(node("mocap_node", [{"body": body}], ("pose", argument("mocap"))))
     if driver in DRIVERS:
-        settings = shared | {name: own[name] for name in ("scenario", "robot")} | _driver_settings(argument)
+        connection = argument("connection") or found["connection"]
+        settings = shared | {name: own[name] for name in ("scenario", "robot")} | _driver_settings(argument, connection)
         nodes.append(node(DRIVERS[driver][0], [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":
@@ -246,12 +252,12 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     return [*handlers, *nodes]
 
 
-def _driver_settings(argument: Callable[[str], str]) -> dict[str, object]:
+def _driver_settings(argument: Callable[[str], str], connection: str) -> dict[str, object]:
     """Return the parameters that the launch arguments give only to the vehicle's driver."""
     driver = argument("driver")
-    if not argument("connection"):
+    if not connection:
         raise InputError([f"connection is missing: driver:={driver} needs one, such as {DRIVERS[driver][1]}"])
-    settings: dict[str, object] = {"connection": ParameterValue(argument("connection"), value_type=str)}
+    settings: dict[str, object] = {"connection": ParameterValue(connection, value_type=str)}
     if driver == "mavlink":
         if not argument("system").isdecimal():
             raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])

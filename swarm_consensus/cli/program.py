@@ -159,7 +159,8 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         "a level of Open-RMF's building.yaml with its places, doors and lanes (alone, or over a Nav2 map), "
         "GeoJSON, KML, KMZ, GML, a shapefile (.shp or .zip), or a geofence of QGroundControl or Mission Planner. "
         "The surveys and corridor scans of a QGroundControl plan become tasks for drones, with the plan's speed, "
-        "camera and terrain. A Nav2 dock file becomes the section places."
+        "camera and terrain. A Nav2 dock file becomes the section places, "
+        "and Crazyswarm2's crazyflies.yaml a world with its Crazyflies."
     )
     parser.add_argument("map", metavar="FILE", help="map file")
     parser.add_argument(
@@ -393,6 +394,7 @@ def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:
 
 
 def _import(args: argparse.Namespace) -> int:
+    from swarm_consensus.scenario.maps.crazyflie_files import imported_crazyflies, lists_crazyflies  # noqa: PLC0415
     from swarm_consensus.scenario.maps.dock_files import docks_in, imported_places  # noqa: PLC0415
     from swarm_consensus.scenario.maps.outlines import MapWarning  # noqa: PLC0415
     from swarm_consensus.scenario.maps.worlds import imported, origin_at  # noqa: PLC0415
@@ -406,6 +408,8 @@ def _import(args: argparse.Namespace) -> int:
     masks = [Path(mask) for mask in args.keep_out]
     if (docks := docks_in(Path(args.map))) is not None:
         text, notes = imported_places(Path(args.map), docks)
+    elif lists_crazyflies(Path(args.map)):
+        text, notes = imported_crazyflies(Path(args.map))
     else:
         names = "speed_mask speed_type speed_base speed_multiplier route_graph building layer level graph lane_width_m"
         keys = {name: value for name in names.split() if (value := getattr(args, name)) is not None}

@@ -19,7 +19,7 @@ from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Robot, Scenario, Sensors
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.roster import computer_names, is_located, names_of
+from swarm_consensus.scenario.roster import computer_names, connections_of, is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_temporary, roof_of, top_of
@@ -271,6 +271,7 @@ def start_gap(model: VehicleModel) -> float:
 
 def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
     """Return the scenario with explicit positions, so that every reader gets the same robots."""
+    connections = connections_of(scenario)
     return msgspec.structs.replace(
         scenario,
         robots=[
@@ -283,6 +284,7 @@ def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
                 sensors=robot.sensors,
                 joins_s=robot.joins,
                 added=robot.added,
+                connection=connections.get(robot.name),
             )
             for robot in robots
             if not robot.is_computer

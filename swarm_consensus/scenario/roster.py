@@ -103,3 +103,8 @@ def shapes_of(mission: Mission) -> list[tuple[str, list[Point]]]:
     """Return all shapes of a formation in order, each with its path in the file."""
     later = [(f"mission.shapes[{index}].slots_m", shape.slots_m) for index, shape in enumerate(mission.shapes)]
     return [("mission.slots_m", mission.slots_m), *later]
+
+
+def connections_of(scenario: Scenario) -> dict[str, str]:
+    """Return the `connection` of each robot that has one, by the robot's name."""
+    return {entry.name: entry.connection for entry in scenario.robots if entry.name and entry.connection}

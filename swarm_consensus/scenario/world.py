@@ -257,6 +257,7 @@ class Robot(Strict, frozen=True):
     sensors: Sensors = Sensors()  # simulated odometry errors
     joins_s: NotNegative = 0.0  # time at which the robot is switched on
     added: bool = False  # true: the others learn of this robot while they run, as after `swarm fleet add`
+    connection: str | None = None  # default of its driver's launch argument, such as a Crazyflie's name
 
 
 class Fault(Strict, frozen=True):

@@ -47,8 +47,8 @@ COUNTED: dict[type, str] = {
     ScannerModel: "range field_of_view beams rate min_range position heading mask error thinnest wide_beams timeout "
     "memory",
 }
-# `fingerprint_of` reads these of a placed robot; the others are for the simulation
-OF_A_ROBOT = "vehicle name position_m group count spawn heading_rad speed_m_s added", "sensors joins_s"
+# `fingerprint_of` reads these of a placed robot; the others are for the simulation and the robot's driver
+OF_A_ROBOT = "vehicle name position_m group count spawn heading_rad speed_m_s added", "sensors joins_s connection"
 WALL, PILLAR = [[2, 2], [4, 2], [4, 3], [2, 3]], [[-4, 4], [-3, 4], [-3, 5]]
 WORLD: dict[str, Any] = {
     "file_version": 1,

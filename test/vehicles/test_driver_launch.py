@@ -44,6 +44,14 @@ def test_any_vehicle_without_a_driver_of_ours_gets_the_deadman() -> None:
     assert set(launched(driver="crazyflie", connection="cf1")) == {"robot_node", "crazyflie_node"}
 
 
+def test_connection_defaults_to_that_of_the_world(tmp_path: Path) -> None:
+    text = (ROOT / "examples/lab/five_crazyflies.yaml").read_text()
+    (world := tmp_path / "world.yaml").write_text(text.replace("name: drone_2,", "name: drone_2, connection: cf03,"))
+    for given, used in (("", "cf03"), ("cf7", "cf7")):
+        driver = launched(scenario=str(world), robot="drone_2", driver="crazyflie", connection=given)["crazyflie_node"]
+        assert f"connection: {used}" in Path(driver._Node__expanded_parameter_arguments[-1][0]).read_text()
+
+
 def test_a_driver_gets_its_parameters_and_shares_the_robots_topics() -> None:
     nodes = launched(driver="mavlink", connection="udpin:127.0.0.1:14550", configure="true", odom="/gps/odom")
     driver = nodes["mavlink_node"]

@@ -14,10 +14,13 @@ from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.ground_station.fleet.check import check
 from swarm_consensus.ground_station.fleet.record import GROUND, KEYS, RECORD, WORLD, read_record
 from swarm_consensus.ground_station.fleet.starter import arguments_of, startings
+from swarm_consensus.scenario.roster import connections_of
 from swarm_consensus.utilities.plugins import use_copies
 from swarm_consensus.vehicles.bases import NEEDS_DEADMAN, SIMULATED
 
 LOCAL = "local"
+_NAMES = ("connection", "mocap_body")  # launch arguments that name a vehicle, and no topic
+_ALL_POSES = "/poses"  # the topic of motion_capture_tracking, which has the poses of all rigid bodies
 _SOURCE_LOCAL = '. ./local >&2; for each in "$@"; do printf "%s\\0" "$each"; done; printf "\\0"; env -0'
 _OF_THE_SHELL = ("PWD", "OLDPWD", "SHLVL", "_")
 
@@ -40,7 +43,9 @@ def launches(fleet: Path, chosen: Sequence[str] = ()) -> list[RobotLaunch]:
     if record is None:
         raise InputError([f"fleet:={fleet}: has no {GROUND}/{RECORD}; run 'swarm fleet make WORLD --out {fleet}'"])
     use_copies(fleet / GROUND)
-    settings = startings(record.scenario(str(fleet / GROUND / WORLD)), record.starting)
+    scenario = record.scenario(str(fleet / GROUND / WORLD))
+    settings = startings(scenario, record.starting)
+    connections = connections_of(scenario)
     active = [name for name in settings if name not in record.retired]
     if unknown := [name for name in chosen if name not in active]:
         raise InputError(f"robots has '{name}', must be one of {fleet}{nearest(name, active)}" for name in unknown)
@@ -57,6 +62,8 @@ def launches(fleet: Path, chosen: Sequence[str] = ()) -> list[RobotLaunch]:
         given = (each.partition(":=") for each in (*arguments_of(name, number, how), *local))
         arguments = {"robot": name, "scenario": str(folder / WORLD), "keys": str(folder / KEYS), "rejoin": "false"}
         arguments |= {key: value for key, _, value in given}
+        if name in connections and not arguments.get("connection"):
+            arguments["connection"] = connections[name]
         result.append(RobotLaunch(arguments, variables))
     _check_distinct(result)
     _check_watchdogs(result)
@@ -96,9 +103,11 @@ def _check_distinct(robots: Sequence[RobotLaunch]) -> None:
     owners: dict[tuple[str, str, str], str] = {}
     for robot in robots:
         name = robot.arguments["robot"]
-        for key in ("connection", "mocap", "cmd_vel", "odom"):
+        for key in ("connection", "mocap", "mocap_body", "cmd_vel", "odom"):
             value = robot.arguments.get(key, "")
-            is_shared = bool(value) if key == "connection" else value.startswith("/")  # other topics are its own
+            if key == "mocap" and value.endswith(_ALL_POSES):
+                continue
+            is_shared = bool(value) if key in _NAMES else value.startswith("/")  # other topics are its own
             owner = owners.setdefault((key, value, robot.arguments.get("system", "")), name)
             if is_shared and owner != name:
                 repair = "put {robot} or {number} into that argument of 'swarm fleet make', or set it in a file local"

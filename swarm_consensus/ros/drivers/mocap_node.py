@@ -4,6 +4,8 @@
 in ``pose``     geometry_msgs/PoseStamped  m; the body's origin is the robot's centre, with x forward and z up
 out ``odom``    nav_msgs/Odometry          the same pose, stamp and frame, with a twist in m/s and rad/s
 ==============  =========================  ==================================================================
+
+``pose`` may also be a NamedPoseArray of motion_capture_tracking. The parameter ``body`` names the robot's entry.
 """
 
 from __future__ import annotations
@@ -13,11 +15,13 @@ from contextlib import closing
 from typing import Any
 
 import numpy as np
-from geometry_msgs.msg import PoseStamped
+from geometry_msgs.msg import Pose
 from nav_msgs.msg import Odometry
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
+from std_msgs.msg import Header
 
+from swarm_consensus.ros.drivers.pose_input import PoseInput
 from swarm_consensus.ros.environment import deadman_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
@@ -28,23 +32,24 @@ from swarm_consensus.vehicles.mocap import PoseDifferences
 
 NAME = "mocap"
 SILENT_S = 5.0  # without a pose, after which the node warns
+LOOK_S = 0.1  # between two looks for a publisher of poses
+PARAMETERS = {"body": (str, "The rigid body's name in a NamedPoseArray; default: the last part of the namespace")}
 
 
 class MocapNode(Node):
     """Publishes odometry for as long as poses arrive."""
 
-    def __init__(self, **node: Any) -> None:
+    def __init__(self, body: str = "", **node: Any) -> None:
         super().__init__(NAME, start_parameter_services=False, **node)
         self._differences = PoseDifferences()
         self._body = f"{self.get_namespace().strip('/')}/base_link".lstrip("/")
-        self._has_heard = False  # since the last check
         self._odometry = self.create_publisher(Odometry, "odom", CLOCK.command)
-        self.create_subscription(PoseStamped, "pose", self._on_pose, CLOCK.control)  # vrpn_mocap is best-effort
+        self._input = PoseInput(self, body or self.get_namespace().rpartition("/")[2], self._on_pose)
+        self.create_timer(LOOK_S, self._input.look, clock=Clock(clock_type=ClockType.STEADY_TIME))
         self.create_timer(SILENT_S, self._check, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
-    def _on_pose(self, message: PoseStamped) -> None:
-        self._has_heard = True
-        where, turn, header = message.pose.position, message.pose.orientation, message.header
+    def _on_pose(self, header: Header, pose: Pose) -> None:
+        where, turn = pose.position, pose.orientation
         position, orientation = (where.x, where.y, where.z), (turn.x, turn.y, turn.z, turn.w)
         stamp = header.stamp.sec * 10**9 + header.stamp.nanosec or self.get_clock().now().nanoseconds
         twist = self._differences.twist(1e-9 * stamp, np.array(position), np.array(orientation))
@@ -53,17 +58,15 @@ class MocapNode(Node):
             self._odometry.publish(write_numbers(head, (*position, *orientation, *twist), ODOMETRY))
 
     def _check(self) -> None:
-        if not self._has_heard:
-            repair = "start the motion-capture client, and check that the rigid body is tracked and has this name"
-            self.get_logger().warning(f"no PoseStamped on {self.resolve_topic_name('pose')}: {repair}")
-        self._has_heard = False
+        if trouble := self._input.take_trouble():
+            self.get_logger().warning(trouble)
 
 
 def run(arguments: list[str]) -> None:
     """Run the node until a signal arrives."""
     with deadman_environment(), session(arguments):
-        namespace = read_parameters(arguments, NAME, {})[1]
-        with closing(EventLoop(MocapNode(namespace=namespace))) as loop:
+        given, namespace = read_parameters(arguments, NAME, PARAMETERS)
+        with closing(EventLoop(MocapNode(given.get("body", ""), namespace=namespace))) as loop:
             loop.run()
 
 

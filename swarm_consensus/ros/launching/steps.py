@@ -16,7 +16,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place, placed_roster
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
-from swarm_consensus.scenario.roster import computer_names
+from swarm_consensus.scenario.roster import computer_names, connections_of
 from swarm_consensus.vehicles.bases import deadman_timeout
 
 
@@ -24,7 +24,7 @@ def robot_settings(scenario: str, robot: str, params_file: str, given: dict[str,
     """Return what the other nodes of a robot depend on. `given` has the parameters that override `params_file`.
 
     The vehicle's ``kind`` selects its parameter file, ``timeout`` is the deadman's in s or None for a computer without
-    a vehicle, and ``reach`` is the robot node's.
+    a vehicle, ``reach`` is the robot node's, and ``connection`` is that of the world file, or ''.
     """
     world = load(Path(scenario))
     roster = {placed.name: placed.model for placed in placed_roster(world)}
@@ -36,6 +36,7 @@ def robot_settings(scenario: str, robot: str, params_file: str, given: dict[str,
         "kind": model.kind,
         "timeout": None if robot in computer_names(world) else deadman_timeout(model.silence, period),
         "reach": reach_of(from_file | given).value,
+        "connection": connections_of(world).get(robot, ""),
     }
 
 

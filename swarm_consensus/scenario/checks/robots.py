@@ -48,6 +48,8 @@ def _form_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]
         for key in (single if named else group).keys() - {*named, *grouped}:
             if key not in ("position_m", "spawn") or scenario.control.starts == "file":
                 yield f"{path}.{key} is missing"
+    if grouped and not named and entry.connection is not None:
+        yield f"{path}.connection is given, but the robots of a group cannot share one; list them one by one"
 
 
 def _name_problems(path: str, entry: Robot) -> Iterator[str]:

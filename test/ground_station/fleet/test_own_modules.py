@@ -249,3 +249,12 @@ def test_robots_on_one_computer_must_exist_and_have_vehicles_of_their_own() -> N
         (FLEET / name / "local").write_text("set -- connection:= driver:= base:=turtlebot3")
     with pytest.raises(InputError, match="has no command timeout"):
         launches(FLEET)
+
+
+def test_robots_on_one_computer_share_the_poses_of_all_bodies_but_no_body() -> None:
+    made("mocap:=/poses")
+    assert len(launches(FLEET)) == 2
+    for name in "ab":
+        (FLEET / name / "local").write_text("set -- mocap_body:=tb1")
+    with pytest.raises(InputError, match="a and b both have mocap_body:=tb1"):
+        launches(FLEET)
