@@ -28,6 +28,7 @@ class Robot(FakeNode):
         self.taken: list[tuple[str, float]] = []
         self.input = PoseInput(self, "tb3", lambda header, pose: self.taken.append((header.frame_id, pose.position.x)))
         self.input.look()
+        self.input.look()  # a change of the type takes two calls
 
     def resolve_topic_name(self, _: str) -> str:
         return "/poses"

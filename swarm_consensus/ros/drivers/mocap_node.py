@@ -32,7 +32,7 @@ from swarm_consensus.vehicles.mocap import PoseDifferences
 
 NAME = "mocap"
 SILENT_S = 5.0  # without a pose, after which the node warns
-LOOK_S = 0.1  # between two looks for a publisher of poses
+LOOK_S = 0.5  # between two checks of the publishers' message type
 PARAMETERS = {"body": (str, "The rigid body's name in a NamedPoseArray; default: the last part of the namespace")}
 
 

@@ -27,26 +27,27 @@ class PoseInput:
         self._body = body
         self._take = take
         self._topic = node.resolve_topic_name(TOPIC)
-        self._is_subscribed = False
-        self._fault = ""  # why it cannot subscribe
+        self._kind = _SINGLE
+        self._subscription: Any = None
+        self._fault = ""  # why it cannot receive what is published
         self._has_heard = False  # since the last `take_trouble`
         self._others: list[str] = []  # the names in the last array that lacked the body, since then
+        self._subscribe()  # at once: a discovery server shows a node only the publishers of its own topics
 
     def look(self) -> None:
-        """Subscribe once the topic has a publisher, since a node can use only one type for a topic."""
-        if self._is_subscribed:
-            return
+        """Change to the publishers' message type, since a node can use only one type for a topic."""
         offered = sorted({each.topic_type for each in self._node.get_publishers_info_by_topic(self._topic)})
-        kind = next((each for each in _TYPES if each in offered), None)
-        if kind is None:
-            self._fault = f"it is a {offered[0]}, must be a PoseStamped or a NamedPoseArray" if offered else ""
-        elif kind == _SINGLE:
-            self._subscribe(PoseStamped, self._on_pose)
+        usable = [each for each in offered if each in _TYPES]
+        if usable and self._kind not in usable:
+            self._kind = usable[0]
+            if self._subscription is not None:
+                self._node.destroy_subscription(self._subscription)
+            self._subscription = None  # until the next call: the executor releases the old type after this one
+        elif self._subscription is None:
+            self._subscribe()
         else:
-            try:
-                self._subscribe(getattr(import_module(f"{INTERFACES}.msg"), kind.rpartition("/")[2]), self._on_array)
-            except (ImportError, AttributeError) as error:
-                self._fault = f"{kind} can't be imported ({error}); install {INTERFACES}, and start this node again"
+            is_unknown = bool(offered) and not usable
+            self._fault = f"it is a {offered[0]}, must be a PoseStamped or a NamedPoseArray" if is_unknown else ""
 
     def take_trouble(self) -> str:
         """Return why no pose has arrived since the last call, with the repair; '' if one has."""
@@ -59,9 +60,15 @@ class PoseInput:
         self._others = []
         return trouble
 
-    def _subscribe(self, kind: Any, receive: Callable[[Any], None]) -> None:
-        self._node.create_subscription(kind, TOPIC, receive, CLOCK.control)  # the publishers may be best-effort
-        self._is_subscribed = True
+    def _subscribe(self) -> None:
+        package, _, name = self._kind.split("/")
+        try:
+            kind = getattr(import_module(f"{package}.msg"), name)
+        except (ImportError, AttributeError) as error:
+            self._fault = f"{self._kind} can't be imported ({error}); install {package}, and start this node again"
+            return
+        receive = self._on_pose if self._kind == _SINGLE else self._on_array
+        self._subscription = self._node.create_subscription(kind, TOPIC, receive, CLOCK.control)  # best-effort
         self._fault = ""
 
     def _on_pose(self, message: PoseStamped) -> None:
