@@ -69,6 +69,7 @@ def imported_crazyflies(path: Path) -> tuple[str, tuple[str, ...]]:
         "altitude_m": list(BAND),
         "radio": {"range_m": math.ceil(2.0 * math.dist([*low, BAND[0]], [*high, BAND[1]]))},  # all hear each other
         "robots": [_robot(each) for each in crazyflies],
+        "mission": {"behaviour": "wait"},
         "duration_s": 30,
     }
     text = write(world)

@@ -47,6 +47,7 @@ def test_enabled_crazyflies_become_robots_above_their_starts(tmp_path, capsys) -
     assert [each.name for each in world.robots] == ["drone_cf01", "drone_cf03", "drone_cf10"]
     assert [each.position_m for each in world.robots] == [[0, 0, 1], [1, 0, 1], [0, -1.5, 1]]
     assert [each.connection for each in as_placed(world, place(world, np.random.default_rng(0))).robots] == NAMES
+    assert world.mission.behaviour == "wait"
     disabled, tracked, fence = notes.splitlines()
     assert disabled.endswith("left out as disabled: cf02")
     assert tracked.endswith("left out as only tracked: wand")
