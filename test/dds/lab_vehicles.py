@@ -2,7 +2,7 @@
 
 ``turtlebots``: their bodies, and vrpn_mocap 700c556. A robot named in a file ``hidden`` has no poses.
 ``driver``: turtlebot3_node 2.3.6 on Jazzy, on a robot's computer. A file on the desk stands for its motors' cable.
-``crazyflies``: the C++ server of Crazyswarm2 f6154e2, which needs its package crazyflie_interfaces.
+``crazyflies``: the C++ server of Crazyswarm2 71c633c, which needs its package crazyflie_interfaces.
 ``ideal``: bodies that follow ``cmd_vel`` at once and publish ``odom`` in the world frame; X:Y:Z makes a multirotor.
 
 Each line of ``track`` is a JSON object of positions by name. It exits with its parent, or after ten minutes.
@@ -31,12 +31,13 @@ from rclpy.node import Node
 from rclpy.qos import qos_profile_sensor_data, qos_profile_system_default
 from rclpy.task import Future
 from sensor_msgs.msg import BatteryState
+from vehicles.burger_base import HALF_AXLE_M, BurgerBase
 from vehicles.crazyflie_vehicle import STEP, Crazyflie
 
 from swarm_consensus.vehicles.crazyflie import messages
 
 LONGEST_S = 600.0
-WHEEL_M_S, HALF_AXLE_M, LAG_S = 0.22, 0.08, 0.1  # of a Burger; the lag is assumed
+LAG_S = 0.1  # of a Burger's wheels; assumed
 NOISE_M = 0.0003  # of motion capture; assumed
 
 
@@ -104,19 +105,19 @@ class TurtleBotDriver(IdealBody):
 
 
 class TurtleBot(Body):
-    """Follows the last command of its driver. Its wheels saturate."""
+    """Follows the last command of its driver. Its motors refuse a goal that is too fast."""
 
     def __init__(self, node: Node, name: str, start: list[float]) -> None:
         super().__init__(node, start)
         self._name, self._cable, self._wheels = name, Path(f"{name}.wheels"), np.zeros(2)
+        self._base = BurgerBase()
         self._rng = np.random.default_rng(0)
         self._poses = node.create_publisher(PoseStamped, f"/vrpn_mocap/{name}/pose", qos_profile_sensor_data)
         node.create_timer(0.02, self._capture)
 
     def _capture(self) -> None:
         forward, yaw_rate = map(float, self._cable.read_text().split()) if self._cable.exists() else (0.0, 0.0)
-        period, turn = self._elapsed(), HALF_AXLE_M * yaw_rate
-        wanted = np.clip(forward + np.array([-turn, turn]), -WHEEL_M_S, WHEEL_M_S)
+        period, wanted = self._elapsed(), self._base.wheels(forward, yaw_rate)
         self._wheels += (wanted - self._wheels) * min(period / LAG_S, 1.0)
         twist = Twist()
         twist.linear.x, twist.angular.z = self._wheels.mean(), np.diff(self._wheels)[0] / (2.0 * HALF_AXLE_M)
@@ -162,8 +163,8 @@ class ServedCrazyflie(Crazyflie):
         while self.time + 0.5 * STEP < time.monotonic() - self._began:
             self.step()
         assert not self.damaged, f"{self._name} has fallen"
-        message = Odometry()
-        message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), self._name
+        message = Odometry(child_frame_id=self._name)
+        message.header.stamp, message.header.frame_id = self._node.get_clock().now().to_msg(), "world"
         fill(message.pose.pose, self.position.round(3), self.heading)
         linear = message.twist.twist.linear
         linear.x, linear.y, linear.z = self.velocity.round(3).tolist()
