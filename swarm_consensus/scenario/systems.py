@@ -11,11 +11,12 @@ from numpy.typing import NDArray
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
+from swarm_consensus.motion.behaviours.loading import GROUP as BEHAVIOURS
 from swarm_consensus.robot.plugins.system import System, UserSystem
 from swarm_consensus.scenario import Plugin, Radio, Scenario
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.registry import GROUP, SHIPPED, shipped
-from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
+from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, load, missing, offered, where
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.messages import StatusReport
@@ -90,7 +91,7 @@ def system_problems(
             continue
         try:
             yield from [str(problem) for problem in sure(check, scenario, *arguments)]
-        except Exception as error:
+        except USER_FAULTS as error:
             yield f"systems[{index}] raised an exception in its {check.__name__}(): {where(error)}"
     for system in shipped_systems(scenario):
         yield from sure(method(system), scenario, *arguments)
@@ -111,13 +112,20 @@ def brings_code(scenario: Scenario) -> bool:
     return bool(scenario.systems) or scenario.mission.behaviour not in SHIPPED_BEHAVIOURS
 
 
+def named_code(scenario: Scenario) -> Iterator[tuple[str, str]]:
+    """Yield the behaviours and systems that are not built in, each with its group of entry points."""
+    behaviours = (scenario.mission.behaviour, *(order.behaviour for order in scenario.commands))
+    yield from ((name, BEHAVIOURS) for name in behaviours if name and name not in SHIPPED_BEHAVIOURS)
+    yield from ((entry.use, GROUP) for entry in scenario.systems)
+
+
 def system_of(entry: Plugin) -> System:
     """Construct the system of an entry of ``systems``, or raise `PluginError`."""
     kind = system_type(entry.use)
     try:
         keys = kind.world_keys
         system = kind(**{k: msgspec.convert(v, keys[k]) if k in keys else v for k, v in entry.options.items()})
-    except Exception as error:
+    except USER_FAULTS as error:
         raise PluginError(f"cannot be constructed from its options: {where(error)}") from error
     system.name = entry.name or kind.__name__.lower()
     return cast("System", UserSystem(system, System))

@@ -16,6 +16,7 @@ from typing import Any
 from swarm_consensus.errors import SwarmError, nearest
 
 MANIFEST = "modules.json"  # in a fleet's folder that has copies of the world's own modules
+USER_FAULTS = (Exception, SystemExit)  # how a user's code fails; its `sys.exit` must not end a robot or a run
 _OURS = str(Path(__file__).parents[1])
 _added: set[Path] = set()  # the folders that `look_in` has put on the import path
 _restriction: ContextVar[tuple[Collection[str], list[str]] | None] = ContextVar("restriction", default=None)
@@ -97,7 +98,7 @@ def missing(module: ModuleType, name: str) -> PluginError:
     return PluginError(f"{module.__name__} has no {name!r}{nearest(name, known)}")
 
 
-def where(error: Exception) -> str:
+def where(error: BaseException) -> str:
     """Describe an exception with the innermost line of the user's code."""
     if isinstance(error, SyntaxError):
         return f"{error.filename}:{error.lineno}: {error.msg}"
@@ -122,7 +123,7 @@ def _imported(name: str) -> ModuleType:
             raise PluginError(f"{name} can't be imported: {where(error)}") from error
         repair = "run from the folder that contains it, add that folder to PYTHONPATH, or install it"
         raise PluginError(f"there is no module {error.name!r}: {repair}") from None
-    except Exception as error:
+    except USER_FAULTS as error:
         raise PluginError(f"{name} can't be imported: {where(error)}") from error
 
 
@@ -133,7 +134,7 @@ def guarded(who: str, method: Callable[..., Any]) -> Callable[..., Any]:
         try:
             found = method(*arguments)
             return [*found] if isinstance(found, Iterator) else found
-        except Exception as error:
+        except USER_FAULTS as error:
             raise PluginError(f"{who} failed: {where(error)}") from error
 
     return ask

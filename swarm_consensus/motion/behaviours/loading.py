@@ -22,7 +22,7 @@ from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, Prefe
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
 from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
+from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, load, missing, offered, where
 
 logger = logging.getLogger(__name__)
 
@@ -52,7 +52,7 @@ def made(name: str, briefing: Briefing) -> Law:
     maker = maker_of(name)
     try:
         law = maker(briefing)
-    except Exception as error:
+    except USER_FAULTS as error:
         raise PluginError(f"behaviour {name} cannot be constructed: {where(error)}") from error
     return law if name in SHIPPED or getattr(law, "meanwhile", None) is None else _GuardedLaw(law)
 
@@ -64,7 +64,7 @@ def regrown(law: Any, briefing: Briefing) -> bool:
         if not hasattr(law, "grow"):
             return False
         law.grow(briefing)
-    except Exception as error:
+    except USER_FAULTS as error:
         logger.warning("warning: the method grow of the behaviour failed: %s", where(error))
         return False
     return True
@@ -76,7 +76,7 @@ def asked(
     """Call a behaviour and validate its result, unless it is built in. Raise `PluginError` if either step fails."""
     try:
         preferred = law(situation)
-    except Exception as error:
+    except USER_FAULTS as error:
         raise PluginError(f"its behaviour failed: {where(error)}") from error
     return preferred if is_shipped else checked(preferred, situation, "its behaviour")
 
@@ -183,7 +183,7 @@ class _GuardedLaw:
         """Return the note to send while the robot travels to a dock. Raise `PluginError` if that fails."""
         try:
             note = self.law.meanwhile(situation)
-        except Exception as error:
+        except USER_FAULTS as error:
             raise PluginError(f"its behaviour failed: {where(error)}") from error
         return _note(note, "its behaviour")
 

@@ -27,7 +27,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.plugins import PluginError, where
+from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, where
 
 MESSAGE_BYTES = 200  # that a `RobotPart` may send per frame, as MessagePack
 
@@ -198,7 +198,7 @@ class GuardedComponent(SystemComponent):
             return convert(function(*arguments))
         except PluginError as error:
             self._fault = str(error)
-        except Exception as error:
+        except USER_FAULTS as error:
             self._fault = f"system {self._name} failed: {where(error)}"
         return default
 
@@ -221,5 +221,5 @@ def guarded_component(system: Any, robot: RobotContext) -> GuardedComponent | No
     try:
         component = system.component(context_for_user(robot))
         return None if component is None else GuardedComponent(system.name, component)
-    except Exception as error:
+    except USER_FAULTS as error:
         raise PluginError(f"system {system.name} cannot create its component: {where(error)}") from error

@@ -28,7 +28,7 @@ from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 from swarm_consensus.systems.shared_log.query_server import QueryServer, SectionReader
 from swarm_consensus.systems.shared_log.relay import relay_of
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.plugins import PluginError, where
+from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, where
 
 
 def premises_of(trust: Trust | None) -> Premises:
@@ -79,7 +79,7 @@ class GuardedMachine:
         if not self.fault:
             try:
                 return call()
-            except Exception as error:
+            except USER_FAULTS as error:
                 self.fault = f"state machine {self._name} failed: {where(error)}"
         return b""
 
