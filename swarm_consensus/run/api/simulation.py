@@ -44,6 +44,7 @@ from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.own_results import may_replace, note_written
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario.disks import Disks
+from swarm_consensus.utilities.plugins import PluginError
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -112,14 +113,21 @@ class Steering:
         if self.policy is None or any(each.dock_target() is not None for each in robot.components.intents()):
             return None
         situation = situation if robot.config.assist else unplanned(situation)
-        return self._answer(partial(_asked, self.policy, situation)) or _preferring((0.0, 0.0), situation)
+        answer = self._answer(partial(_asked, self.policy, situation))
+        if isinstance(answer, str):
+            raise PluginError(answer)
+        return answer or _preferring((0.0, 0.0), situation)
 
 
-def _asked(policy: Policy, situation: Situation) -> PreferredVelocity:
+def _asked(policy: Policy, situation: Situation) -> PreferredVelocity | str:
+    """Return a policy's velocity, or the reason for which its robot stops."""
     result = policy(whole(situation))
     if isinstance(result, PreferredVelocity):
         return checked(result, situation, "the policy")
-    return _preferring(rows(result, "the policy's result", [(2,), (3,)], "a velocity in m/s"), situation)
+    velocity = rows(result, "the policy's result", [(2,), (3,)], "a velocity in m/s")
+    if any(map(math.isnan, velocity)):
+        return f"the policy returned the velocity {velocity}, must be finite"
+    return _preferring(velocity, situation)
 
 
 class _SteeredRobot(SystemComponent):
@@ -175,6 +183,7 @@ class Simulation(Replayable):
     policy
         ``policy(situation)`` runs on every robot that `step` gives no velocity, in place of the mission's behaviour.
         It sees only that robot's `Situation`, and returns a world-frame velocity in m/s or a `PreferredVelocity`.
+        For a velocity with a NaN, the robot stops and reports that.
     executor
         ``executor(request)`` runs the actions of tasks, in place of the built-in one. It returns True if the action is
         done, False if it has failed, or None to be asked again. Its result for a ``request.key`` is remembered.

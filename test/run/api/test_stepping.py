@@ -210,6 +210,18 @@ def test_the_error_of_a_policy_reaches_the_caller(policy: Any, error: type[Excep
 
 
 @pytest.mark.slow
+def test_a_robot_whose_policy_returns_nan_says_so_until_it_gets_a_velocity() -> None:
+    velocity = [math.nan, 0.0]
+    sim = sc.Simulation(small_world(), policy=lambda _: velocity)
+    for _ in range(5):
+        state = sim.step()
+    reason = "the policy returned the velocity [nan, 0.0], must be finite"
+    assert {status.mode for status in state.status} == {reason}
+    assert any(reason in note for note in sim.verdict().notes)
+    velocity[0] = 0.3
+    assert not any(status.faulty for status in finish(sim).status)
+
+
 def test_a_charging_trip_takes_precedence_over_a_policy_but_not_over_velocities() -> None:
     world = small_world(
         robots=[{"name": f"r{i}", "vehicle": "rover", "position_m": [2, 2 * i]} for i in range(3)],
