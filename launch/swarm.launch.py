@@ -63,8 +63,10 @@ def _swarm(context: LaunchContext) -> list[LaunchDescriptionEntity]:
 
     seed = number("seed", int) or 0
     count, duration = number("robots", int), number("duration", float)
-    text, robots = call("placed_world", world=argument("world"), count=count, seed=seed, duration=duration)
     folder = TemporaryDirectory(prefix="swarm_consensus_")
+    text, robots = call(
+        "placed_world", world=argument("world"), count=count, seed=seed, duration=duration, folder=folder.name
+    )
     path = Path(folder.name) / "world.yaml"
     path.write_text(text, encoding="utf-8")
     world = {"seed": seed, "world": _text(path)}

@@ -29,6 +29,7 @@ from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
+from swarm_consensus.scenario.data_files import data_folder
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import PlacedRobot, place, require_starts
 from swarm_consensus.scenario.reading.find import find_world, load
@@ -217,6 +218,7 @@ def parse_values(world: Mapping[str, Any] | Scenario, folder: Path = Path()) -> 
 
     Raises `InputError` with one sentence per problem.
     """
+    folder = data_folder(world, folder) if isinstance(world, Scenario) else folder
     try:
         return parse(write(plain(world, "")), SOURCE, folder=folder)
     except InputError as error:

@@ -26,6 +26,7 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.data_files import copy_data_files
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
@@ -188,6 +189,7 @@ class RunRecord:
     def save_world(self, folder: Path) -> None:
         """Write ``world.yaml``, which robots in their own process read before the run. Repeat it after a change."""
         scenario, files = with_floor_plan(self.scenario)
+        copy_data_files(scenario, folder)
         if (site := self.last_site) is not None:
             files[LAST_SITE] = dump_for_run(site).encode()
         for name, data in (files | {"world.yaml": dump_for_run(scenario).encode()}).items():

@@ -16,6 +16,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.run.experiment import SOURCE, plain, resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.data_files import data_folder
 from swarm_consensus.scenario.limits import PROBLEMS, read_text, shortened
 from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.scenario.syntax.text import read
@@ -42,7 +43,9 @@ def variants(options: Options, settings: Mapping[str, Any], tell: Callable[[str]
     world, folder, source, lists = options.world, Path(), SOURCE, [_values(*each) for each in settings.items()]
     if (count := math.prod(map(len, lists))) > MOST_SETTINGS:
         raise InputError([f"--set gives {count:,} combinations, must give at most {MOST_SETTINGS:,}; split the sweep"])
-    if not isinstance(world, Mapping | Scenario):
+    if isinstance(world, Scenario):
+        folder = data_folder(world)
+    elif not isinstance(world, Mapping):
         path, source = find_world(world), str(world)
         world, folder = read(read_text(path), source)[0], path.resolve().parent if path.is_file() else folder
     found, told, problems = [], list[str](), dict[str, str]()

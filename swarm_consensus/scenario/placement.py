@@ -64,6 +64,10 @@ class PlacedRobot:
         return self.position + _ahead(self.model, self.heading)
 
 
+class NoStartError(InputError):
+    """None of the starts that were drawn is valid. Another seed may find one."""
+
+
 def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ...]:
     """Return the roster of a validated scenario: every robot with its name and start, in the order of the file.
 
@@ -73,7 +77,7 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
 
     Raises
     ------
-    InputError
+    NoStartError
         If an area is too small, or no start was found that is connected and robust enough for the Byzantine robots.
     """
     if all(entry.spawn is None for entry in scenario.robots):
@@ -97,8 +101,8 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
     if drawn and scenario.control.starts == "anywhere":
         return drawn
     if len(shortages) == _CROWDED or weak:
-        raise InputError(shortages[:1] if len(shortages) == _CROWDED else weak)
-    raise InputError(
+        raise NoStartError(shortages[:1] if len(shortages) == _CROWDED else weak)
+    raise NoStartError(
         [
             (
                 f"robots: none of {_STARTS} starts drawn is connected at radio.range_m {scenario.radio.range_m:g}"

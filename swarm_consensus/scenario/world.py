@@ -427,6 +427,7 @@ class Mission(Strict, frozen=True):
     relays: list[str] = []  # robots or groups that do no work, and keep the others connected to the base
     graph: Family | Graph | None = None  # whom a law listens to; default: the robots that it hears directly
     assist: bool = True  # false: no sidestepping, planning or smoothing; only the safety filter changes the command
+    files: list[str] = []  # data of your own code, relative to the world file; run folders and fleet folders get copies
 
 
 class SortieFault(Strict, frozen=True):

@@ -19,6 +19,7 @@ from swarm_consensus.network.keys import KeyFault, PublicKey
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.data_files import data_files
 from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import placed_roster
@@ -113,8 +114,9 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
 
 
 def _not_copied(folder: Path, scenario: Scenario) -> Iterator[str]:
-    """Yield the world's modules that only the working directory has."""
+    """Yield the world's modules that only the working directory has, and its data files that the folder lacks."""
     here = folder.resolve()
+    yield from (f"{path} is missing: {MAKE}" for path in data_files(scenario) if not (here / path).is_file())
     try:
         files = own_modules(scenario, [here, Path.cwd()]).files
     except InputError as error:

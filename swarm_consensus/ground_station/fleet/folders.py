@@ -14,6 +14,8 @@ from swarm_consensus.ground_station.fleet.administrator import text_with_adminis
 from swarm_consensus.ground_station.fleet.modules import (
     own_modules,
     read_files,
+    uncarried_notes,
+    with_data_files,
 )
 from swarm_consensus.ground_station.fleet.record import (
     GROUND,
@@ -73,7 +75,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
 
     Existing folders are updated, and existing keys are kept. Added robots stay in the fleet, and retired robots stay
     retired. A world without operators gets an administrator. The folders get copies of the world's own modules from
-    the working directory and the world file's folder.
+    the working directory and the world file's folder, and of ``mission.files``.
 
     Parameters
     ----------
@@ -100,6 +102,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     if guesses := [*guess_problems(scenario)]:
         raise InputError(f"{world}: {each}" for each in guesses)
     modules = own_modules(scenario, [beside] if (beside / MANIFEST).exists() else [Path.cwd(), beside])
+    modules = with_data_files(modules, scenario)
     copies = read_files(modules.files)
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
@@ -114,6 +117,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     _writable(out)
     before, notes = read_record(out), [*deployment_warnings(scenario), *limit_warnings(scenario)]
     notes += [*emulation_warnings(scenario), *navigation_notes, *_driver_notes(robots, how)]
+    notes += uncarried_notes(modules, scenario, beside)
     if computer_names(scenario) and is_unicast(how):
         notes.append(_ONE_RECEIVER)
     if (out / GROUND / WORLD).exists():

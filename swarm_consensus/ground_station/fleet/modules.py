@@ -1,28 +1,27 @@
 """A world's own Python modules: which files a robot needs for them, and the copies in a fleet's folders.
 
-The copies lie beside the folder's world file, and ``modules.json`` lists them with their digests.
+The copies lie beside the folder's world file, as do those of ``mission.files``. ``modules.json`` lists them all with
+their digests.
 """
 
 from __future__ import annotations
 
-import ast
 import os
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from importlib.machinery import PathFinder
-from importlib.util import cache_from_source, resolve_name
+from importlib.util import cache_from_source
 from pathlib import Path, PurePosixPath
 
 import msgspec
 
 from swarm_consensus.errors import UNREADABLE, InputError
-from swarm_consensus.motion.behaviours import SHIPPED
-from swarm_consensus.motion.behaviours.loading import GROUP as BEHAVIOURS
 from swarm_consensus.network.key_files import GROUP, PRIVATE
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.registry import GROUP as SYSTEMS
+from swarm_consensus.scenario.data_files import data_files
+from swarm_consensus.scenario.systems import named_code
+from swarm_consensus.utilities.imports import imported_names
 from swarm_consensus.utilities.plugins import MANIFEST, file_digest, is_inside, local_folders, offered
 
 MOST_FILES = 2000
@@ -57,7 +56,7 @@ def own_modules(scenario: Scenario, folders: Sequence[Path]) -> OwnModules:
     Raises `InputError` if a package has a name that a robot's folder uses, or if the files exceed the limits.
     """
     found = OwnModules()
-    named = [*_named(scenario)]
+    named = [*named_code(scenario)]
     waiting = [name.partition(":")[0] for name, _ in named if ":" in name]
     for name, group in named:
         if ":" not in name and (target := offered(group).get(name)):
@@ -80,8 +79,25 @@ def own_modules(scenario: Scenario, folders: Sequence[Path]) -> OwnModules:
             found.installed.add(top)
         elif (file := _file_of(name, root)) is not None:
             _add(found.files, file, root)
-            waiting += _imports(file, name)
+            waiting += imported_names(file, name)
     return found
+
+
+def with_data_files(modules: OwnModules, scenario: Scenario) -> OwnModules:
+    """Add the files of ``mission.files``. Raises `InputError` if one would replace another file of a package."""
+    data = data_files(scenario)
+    for path, file in data.items():
+        if not file.samefile(other := modules.files.get(path, file)):
+            raise InputError([f"mission.files has {path!r}, but the folders get {other} under that name; rename one"])
+    return OwnModules(modules.files | data, modules.installed)
+
+
+def uncarried_notes(modules: OwnModules, scenario: Scenario, folder: Path) -> Iterator[str]:
+    """Yield a note for each of ``mission.options`` that names a file in the world's `folder` without a copy."""
+    carried = {file.resolve() for file in modules.files.values()}
+    for key, value in scenario.mission.options.items():
+        if isinstance(value, str) and os.path.isfile(folder / value) and (folder / value).resolve() not in carried:
+            yield f"mission.options.{key} names the file {value}, which the robots will lack; list it in mission.files"
 
 
 def module_digests(scenario: Scenario) -> dict[str, str]:
@@ -95,19 +111,12 @@ def module_digests(scenario: Scenario) -> dict[str, str]:
         files = own_modules(scenario, folders).files
     except InputError:
         return {}
-    digests = {}
+    digests = {path: file_digest(file) for path, file in data_files(scenario).items()}
     for path, file in files.items():
         copies = listed[file.parents[path.count("/")]]
         if path in copies or not copies:
             digests[path] = file_digest(file)
     return digests
-
-
-def _named(scenario: Scenario) -> Iterator[tuple[str, str]]:
-    """Yield the behaviours and systems that are not built in, each with its group of entry points."""
-    behaviours = (scenario.mission.behaviour, *(order.behaviour for order in scenario.commands))
-    yield from ((name, BEHAVIOURS) for name in behaviours if name and name not in SHIPPED)
-    yield from ((entry.use, SYSTEMS) for entry in scenario.systems)
 
 
 def _root_of(top: str, folders: Sequence[Path], elsewhere: Sequence[str]) -> Path | None:
@@ -151,22 +160,6 @@ def _package_files(package: Path) -> Iterator[Path]:
         inner[:] = sorted(name for name in inner if not name.startswith(".") and name != "__pycache__")
         wanted = (name for name in sorted(names) if not name.startswith(".") and not name.endswith((PRIVATE, GROUP)))
         yield from (file for name in wanted if (file := Path(folder, name)).is_file())
-
-
-def _imports(file: Path, module: str) -> Iterator[str]:
-    """Yield what the import statements of a module name, also within functions. Some of the names are no modules."""
-    package = module if file.stem == "__init__" else module.rpartition(".")[0]
-    try:
-        tree = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError, OSError):  # a compiled module, or one whose import reports its fault
-        return
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            with suppress(ImportError):  # a relative import beyond the top level
-                base = resolve_name("." * node.level + (node.module or ""), package)
-                yield from (f"{base}.{alias.name}" for alias in node.names)
 
 
 def read_manifest(folder: Path) -> dict[str, str]:

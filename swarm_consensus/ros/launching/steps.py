@@ -13,6 +13,7 @@ from swarm_consensus.errors import InputError, SwarmError, nearest
 from swarm_consensus.ros.early_parameters import early_parameters
 from swarm_consensus.ros.reach import reach_of
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.data_files import copy_data_files
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place, placed_roster
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
@@ -46,13 +47,20 @@ def fleet_robots(fleet: str, robots: list[str]) -> list[tuple[dict[str, str], di
     return [(each.arguments, each.variables) for each in launches(Path(fleet), robots)]
 
 
-def placed_world(world: str, count: int | None, seed: int, duration: float | None) -> tuple[str, list[str]]:
-    """Return the text of a world file in which every robot has its start pose, and the robots' names."""
+def placed_world(
+    world: str, count: int | None, seed: int, duration: float | None, folder: str = ""
+) -> tuple[str, list[str]]:
+    """Return the text of a world file in which every robot has its start pose, and the robots' names.
+
+    The `folder` for that file gets the world's data files.
+    """
     from swarm_consensus.run.experiment import resolve  # noqa: PLC0415 - a robot loads no simulator
     from swarm_consensus.run.options import Options  # noqa: PLC0415
 
     scenario = resolve(Options(world, count, seed, duration=duration))
     robots = _placed(scenario, seed)
+    if folder:
+        copy_data_files(scenario, Path(folder))
     return dump(as_placed(scenario, robots)), [robot.name for robot in robots]
 
 

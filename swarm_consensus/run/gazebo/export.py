@@ -11,6 +11,7 @@ from swarm_consensus.run.folder import create_folder
 from swarm_consensus.run.gazebo.messages import CLOCK, ODOMETRY, SCAN, TWIST
 from swarm_consensus.run.gazebo.sdf import scan_topics, world_sdf
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.data_files import copy_data_files
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, require_starts
 from swarm_consensus.scenario.reading.loading import dump_for_run
 
@@ -35,4 +36,5 @@ def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, s
     folder = create_folder(out, f"{scenario.name}-gazebo", seed)
     for name, text in files.items():
         (folder / name).write_text(text, encoding="utf-8")
+    copy_data_files(scenario, folder)
     return folder

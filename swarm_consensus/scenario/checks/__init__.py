@@ -26,6 +26,7 @@ from swarm_consensus.scenario.checks import (
     zones,
 )
 from swarm_consensus.scenario.checks.paths import in_map_terms
+from swarm_consensus.scenario.data_files import name_problems
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.stacking import stacking_problems
@@ -60,6 +61,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         fleet.addition_problems: True,
         control.reference_problems: False,
         missions.mission_problems: False,
+        name_problems: False,
         laws.law_problems: True,
         missions.formation_problems: True,
         sortie.sortie_problems: False,

@@ -15,9 +15,10 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.checks.terrain import grid_problems
+from swarm_consensus.scenario.data_files import file_problems, with_data_folder
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.maps.usable_places import of_places, with_usable_places
-from swarm_consensus.scenario.partly import path_of, without
+from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.footprints import convert_footprints
 from swarm_consensus.scenario.reading.inclusion import with_map
@@ -87,7 +88,7 @@ def parse(
     text: str,
     source: str,
     judged: bool = True,
-    folder: Path = Path(),
+    folder: Path | None = None,
     version: int | None = None,
     purpose: Purpose = Purpose.NEW,
 ) -> Scenario:
@@ -102,7 +103,8 @@ def parse(
     judged
         False ignores the section ``expect``, as on board a robot.
     folder
-        Where the paths in ``map`` and ``terrain`` start. A fleet's folder also supplies the world's own modules.
+        Where the paths in ``map``, ``terrain`` and ``mission.files`` start. A fleet's folder also supplies the world's
+        own modules. None is the working directory, but for a text without its folder: no data file is looked for.
     version
         Of a stored text, the format version of its release's fleet folders. Omitted keys have that release's defaults.
     purpose
@@ -125,18 +127,18 @@ def examine(
     text: str,
     source: str,
     judged: bool = True,
-    folder: Path = Path(),
+    folder: Path | None = None,
     version: int | None = None,
     purpose: Purpose = Purpose.NEW,
 ) -> tuple[Scenario, list[str]]:
     """Return the valid part of a world file (see `partly`), and its problems. The arguments are those of `parse`."""
-    use_copies(folder)
+    use_copies(folder or Path())
     content, node = read(text, source)
     if not judged and isinstance(content, dict):
         content.pop("expect", None)
     if _other_version(content):
         raise InputError(_located([_version_problem(content)], source, node))
-    draft = _draft_of(content, folder)
+    draft = _draft_of(content, folder or Path())
     if len(draft.problems) > PROBLEMS:
         raise InputError(_located(draft.problems, source, node))
     metres = draft.metres
@@ -151,17 +153,24 @@ def examine(
     cautious = scenario if draft.problems else with_cautious_presets(scenario)
     scenario = draft.without_unknown(scenario)
     found, formed = staged(scenario)
+    missing = [] if folder is None or purpose is Purpose.READ else [*sure(file_problems, scenario, folder)]
 
     if found and draft.is_well_formed:  # an earlier release may have accepted the file
         if cautious != scenario and not staged(cautious)[0]:
-            return cautious, []  # `speed_warnings` names the risk
+            return _with_data(cautious, folder), _located(missing, source, node)  # `speed_warnings` names the risk
         if purpose is not Purpose.NEW:
             found, warnings = review(scenario, purpose, found)
             warn(_located(warnings, source, node))
             formed = formed if found else scenario
     if purpose is Purpose.MOVE and draft.is_well_formed and not found:
         advise([f"{source}: {each}" for each in safer_if_new(scenario, version)])
-    return formed, _located(draft.all_problems(found), source, node)
+    if draft.is_well_formed and not found:
+        formed = _with_data(formed, folder)
+    return formed, _located(draft.all_problems([*found, *missing]), source, node)
+
+
+def _with_data(scenario: Scenario, folder: Path | None) -> Scenario:
+    return scenario if folder is None else with_data_folder(scenario, folder)
 
 
 @dataclass(frozen=True, slots=True)
