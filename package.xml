@@ -37,6 +37,7 @@
   <exec_depend>python3-yaml</exec_depend>
   <exec_depend>python3-rich</exec_depend>
   <exec_depend>python3-joblib</exec_depend>
+  <exec_depend>python3-cloudpickle</exec_depend>
   <exec_depend>python3-aiohttp</exec_depend>
   <exec_depend>python3-serial</exec_depend>
   <!-- daqp, librt, mypy_extensions, msgspec, pynacl, rosbags and a newer shapely come from pip, into an environment

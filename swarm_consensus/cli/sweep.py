@@ -54,7 +54,7 @@ def _counts(text: str) -> list[int]:
 def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.progress import SweepProgress  # noqa: PLC0415
     from swarm_consensus.run.settings import fleet_variants, parse_settings  # noqa: PLC0415
-    from swarm_consensus.run.sweep import Tally, summary, varied_runs, worst_notes  # noqa: PLC0415
+    from swarm_consensus.run.sweep import Tally, abort_notes, summary, varied_runs, worst_notes  # noqa: PLC0415
     from swarm_consensus.run.sweep_results import SweepResults  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
@@ -76,7 +76,7 @@ def _sweep(args: argparse.Namespace) -> int:
         tabulates=varies,
     )
     runs = results.keep(
-        partial(varied_runs, worlds, args.seeds, args.physics, args.jobs, args.cluster, results.request)
+        partial(varied_runs, worlds, args.seeds, args.physics, args.jobs, args.cluster, results.request, results.code)
     )
     tallies = [Tally() for _ in worlds]
     progress = SweepProgress(len(worlds) * len(args.seeds), args.jobs, options, console)
@@ -84,7 +84,7 @@ def _sweep(args: argparse.Namespace) -> int:
         for number, verdict in progress.over(runs, lambda: results.resumed):
             tallies[number].add(verdict)
     console.print(summary(worlds, tallies, results.own_metrics) if varies else tallies[0].table(results.own_metrics))
-    for note in worst_notes(worlds, tallies):
+    for note in (*abort_notes(worlds, tallies), *worst_notes(worlds, tallies)):
         console.out(note, highlight=False)
     for name, path in (("Table", results.table), ("Series", results.series_folder), ("Figure", args.plot)):
         if path is not None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import os
+import pickle
 from bisect import insort
 from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import CancelledError
@@ -14,7 +15,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 import numpy as np
-from joblib import Parallel, delayed
+from joblib import Parallel, delayed, effective_n_jobs
 from rich.console import Group
 from rich.table import Column, Table
 from rich.text import Text
@@ -30,11 +31,15 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.settings import Variant, label, variants
-from swarm_consensus.run.sweep_metrics import Metric
+from swarm_consensus.run.sweep_code import SweepCode, pickled
+from swarm_consensus.run.sweep_metrics import ABORT_REASON, Metric
 from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
 from swarm_consensus.run.sweep_results import SweepResults
+from swarm_consensus.run.sweep_worker import SentCode, run_with, start_local_worker
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import NoStartError
 from swarm_consensus.simulation.physics.world import Contact
+from swarm_consensus.utilities.plugins import file_digest, where
 
 __all__ = ["judged_run", "judged_runs", "sweep", "table", "worst"]
 WAIT_S = 5  # s, timeout for the scheduler, and again for its first worker
@@ -67,7 +72,9 @@ class Tally:
 
     def __init__(self) -> None:
         self.count = 0
-        self.failed = 0  # runs in which an expectation failed
+        self.failed = 0  # runs in which an expectation failed, or that were aborted
+        self.aborted = 0
+        self.abort_reasons: list[tuple[int, str]] = []  # of the lowest aborted seeds
         self._scenario = ""
         self._failures: dict[str, int] = {}  # by expectation, in the verdict's order
         self._named: dict[str, list[int]] = {}  # the lowest failed seeds of each
@@ -80,6 +87,10 @@ class Tally:
         self.count += 1
         self.failed += not verdict.held
         self._scenario = verdict.scenario
+        if ABORT_REASON in verdict.metrics:
+            self.aborted += 1
+            insort(self.abort_reasons, (verdict.seed, verdict.metrics[ABORT_REASON]))
+            del self.abort_reasons[_MOST_NAMED:]
         for expectation in verdict.expectations:
             self._failures.setdefault(expectation.name, 0)
             named = self._named.setdefault(expectation.name, [])
@@ -88,7 +99,7 @@ class Tally:
                 insort(named, verdict.seed)
                 del named[_MOST_NAMED:]
         for _, key, sign, _ in _EXTREMES:
-            value = verdict.metrics[key]
+            value = verdict.metrics.get(key)
             if value is not None:
                 found = (sign * float(value), verdict.seed)
                 self._extremes[key] = min(found, self._extremes.get(key, found))
@@ -110,16 +121,20 @@ class Tally:
     def table(self, own_metrics: Sequence[str] = ()) -> Table:
         """Return a table of passes and failed seeds per expectation, followed by the worst values and the means."""
         shown = Table("expectation", "held", "failed seeds", title=f"{self._scenario}, {self.count} seeds")
+        finished = self.count - self.aborted
+        if self.aborted:
+            seeds = [seed for seed, _ in self.abort_reasons]
+            shown.add_row("run finished", f"{finished} of {self.count}", _listed(seeds, self.aborted))
         for name, failures in self._failures.items():
-            listed = ", ".join(map(str, self._named[name])) + (" ..." if failures > _MOST_NAMED else "")
-            shown.add_row(name, f"{self.count - failures} of {self.count}", listed)
+            shown.add_row(name, f"{finished - failures} of {finished}", _listed(self._named[name], failures))
         shown.add_section()
         for name, key, sign, unit in _EXTREMES:
             if key in self._extremes:
                 value, seed = self._extremes[key]
                 shown.add_row(name, f"{sign * value:.3f}{unit}", f"seed {seed}")
         failures = _failures(self.worst)
-        shown.add_row("worst seed", f"{failures} failed" if failures else "nothing failed", f"seed {self.worst.seed}")
+        outcome = f"{failures} failed" if failures else "aborted" if self.aborted else "nothing failed"
+        shown.add_row("worst seed", outcome, f"seed {self.worst.seed}")
         shown.add_section()
         for heading, mean in self.means(own_metrics).items():
             shown.add_row(Text(f"{heading}, mean"), mean)
@@ -138,9 +153,14 @@ class Tally:
 
     def row(self) -> tuple[str, ...]:
         """Return the cells of `summary`."""
-        failures = ", ".join(f"{name} ({count})" for name, count in self._failures.items() if count)
+        counts = {"aborted": self.aborted} | self._failures
+        failures = ", ".join(f"{name} ({count})" for name, count in counts.items() if count)
         separation = f"{self._extremes['min_separation_m'][0]:.3f} m" if "min_separation_m" in self._extremes else ""
         return f"{self.count - self.failed} of {self.count}", failures, separation, str(self.worst.seed)
+
+
+def _listed(lowest: Sequence[int], count: int) -> str:
+    return ", ".join(map(str, lowest)) + (" ..." if count > len(lowest) else "")
 
 
 def summary(worlds: Sequence[Variant], tallies: Sequence[Tally], own_metrics: Sequence[str] = ()) -> Group:
@@ -155,12 +175,25 @@ def summary(worlds: Sequence[Variant], tallies: Sequence[Tally], own_metrics: Se
     return Group(outcomes, averages) if headings else Group(outcomes)
 
 
+def abort_notes(worlds: Sequence[Variant], tallies: Sequence[Tally]) -> list[str]:
+    """Return the reasons of the first aborted runs."""
+    notes = (
+        f"aborted ({_run_label(setting, seed)}): {reason}"
+        for (setting, _), tally in zip(worlds, tallies, strict=True)
+        for seed, reason in tally.abort_reasons
+    )
+    return [*islice(notes, _MOST_NAMED)]
+
+
 def worst_notes(worlds: Sequence[Variant], tallies: Sequence[Tally]) -> list[str]:
     """Return the notes of the worst run of all settings. They name a behaviour that failed, for example."""
     pairs = [(setting, tally.worst) for (setting, _), tally in zip(worlds, tallies, strict=True)]
     setting, verdict = max(pairs, key=lambda pair: _badness(pair[1]))
-    run = ", ".join(filter(None, (label(setting), f"seed {verdict.seed}")))
-    return [f"note on the worst run ({run}): {note}" for note in verdict.notes]
+    return [f"note on the worst run ({_run_label(setting, verdict.seed)}): {note}" for note in verdict.notes]
+
+
+def _run_label(setting: Mapping[str, Any], seed: int) -> str:
+    return ", ".join(filter(None, (label(setting), f"seed {seed}")))
 
 
 def table(verdicts: Iterable[Verdict]) -> Table:
@@ -171,7 +204,8 @@ def table(verdicts: Iterable[Verdict]) -> Table:
 def worst(verdicts: Iterable[Verdict]) -> Verdict:
     """Return the run to inspect first.
 
-    Runs are ranked by most failed expectations, then most contacts, then smallest separation, then lowest seed.
+    Runs are ranked by most failed expectations, then most contacts, then smallest separation, then lowest seed. An
+    aborted run follows those with a failed expectation.
     """
     return _tally(verdicts).worst
 
@@ -184,6 +218,8 @@ def _tally(verdicts: Iterable[Verdict]) -> Tally:
 
 
 def _badness(verdict: Verdict) -> tuple[float, float, float]:
+    if ABORT_REASON in verdict.metrics:
+        return 0, np.inf, np.inf
     separation = verdict.metrics["min_separation_m"]
     return _failures(verdict), verdict.metrics["contacts"], -np.inf if separation is None else -separation
 
@@ -254,12 +290,15 @@ def sweep(
     Returns
     -------
     list of Verdict
-        By setting, and then in the order of `seeds`. A seed gives the same run as ``swarm run --seed``.
+        By setting, and then in the order of `seeds`. A seed gives the same run as ``swarm run --seed``. If a run cannot
+        start or ends with an exception, its verdict is not `complete`, and its only result is the metric
+        ``abort_reason``.
 
     Raises
     ------
     InputError
-        If the world is invalid, a metric fails, or the scheduler is unreachable.
+        If the world is invalid, a metric fails, your code cannot be sent to the workers or differs from its file, or
+        the scheduler is unreachable.
     """
     worlds = variants(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), settings or {}, tell)
     results = SweepResults(
@@ -274,7 +313,7 @@ def sweep(
         plot_scale=plot_scale,
         resume=resume,
     )
-    runs = results.keep(partial(varied_runs, worlds, seeds, physics, jobs, cluster, results.request))
+    runs = results.keep(partial(varied_runs, worlds, seeds, physics, jobs, cluster, results.request, results.code))
     found = {(number, verdict.seed): verdict for number, verdict in runs}
     return [found[number, seed] for number in range(len(worlds)) for seed in seeds]
 
@@ -287,7 +326,8 @@ def judged_runs(
     `scenario` must be validated. The other arguments are those of `sweep`. On a cluster, errors are those of
     `on_cluster`.
     """
-    return (run.verdict for run in varied_runs([({}, scenario)], seeds, physics, jobs, cluster, SweepRequest()))
+    runs = varied_runs([({}, scenario)], seeds, physics, jobs, cluster, SweepRequest(), SweepCode([scenario], {}))
+    return (run.verdict for run in runs)
 
 
 def varied_runs(
@@ -297,6 +337,7 @@ def varied_runs(
     jobs: int,
     cluster: str | None,
     request: SweepRequest,
+    code: SweepCode,
     finished: Container[tuple[int, int]] = (),
 ) -> Generator[SweptRun]:
     """Do what `judged_runs` does for several worlds, and yield what `request` asks of each run.
@@ -304,32 +345,59 @@ def varied_runs(
     `finished` are runs to leave out, each as the index of its world and its seed.
     """
     runs = (
-        (seed, label(world[0]), partial(_varied_run, number, world, seed, physics, request))
+        (seed, label(world[0]), partial(_varied_run, number, world, seed, physics, request, code.data))
         for number, world in enumerate(worlds)
         for seed in seeds
         if (number, seed) not in finished
     )
-    if cluster is None:
-        calls = (delayed(_in_folder)(Path.cwd(), run) for *_, run in runs)
-        yield from Parallel(n_jobs=jobs, return_as="generator_unordered")(calls)
+    if cluster is not None:
+        yield from on_cluster(cluster, code.sent(), runs)
+    elif effective_n_jobs(jobs) == 1:
+        yield from (run() for *_, run in runs)
     else:
-        yield from on_cluster(cluster, runs)
+        start = os.getpid(), Path.cwd(), code.sent()  # joblib reuses its workers only for the same arguments
+        pool = Parallel(jobs, "loky", return_as="generator_unordered", initializer=start_local_worker, initargs=start)
+        yield from pool(delayed(run_with)(None, pickled(run)) for *_, run in runs)
 
 
-def _in_folder(folder: Path, run: Callable[[], SweptRun]) -> SweptRun:
-    """Run where the user's modules are. joblib reuses its workers, which may have started in another folder."""
-    os.chdir(folder)
-    return run()
-
-
-def _varied_run(number: int, world: Variant, seed: int, physics: Physics, request: SweepRequest) -> SweptRun:
+def _varied_run(
+    number: int, world: Variant, seed: int, physics: Physics, request: SweepRequest, data: Mapping[Path, str]
+) -> SweptRun:
     setting, scenario = world
+    _require_unchanged(data)
+    try:
+        run = _answered_run(number, scenario, seed, physics, request, {"settings": setting} if setting else {})
+    except InputError as error:  # it concerns every seed, or a metric fails
+        raise InputError(f"with {label(setting)}: {each}" if setting else each for each in error.problems) from None
+    _require_unchanged(data)
+    return run
+
+
+def _answered_run(
+    number: int, scenario: Scenario, seed: int, physics: Physics, request: SweepRequest, metrics: dict[str, Any]
+) -> SweptRun:
+    """Return a run with these further `metrics`. If it fails, its verdict has only the reason besides."""
     try:
         verdict, monitor, contacts = _monitored_run(scenario, seed, physics, Agent)
-        verdict.metrics.update({"settings": setting} if setting else {})
+    except NoStartError as error:
+        reason = f"no start was found with this seed: {'; '.join(error.problems)}"
+    except InputError:
+        raise
+    except Exception as error:
+        reason = str(error) if isinstance(error, SwarmError) else where(error)
+    else:
+        verdict.metrics.update(metrics)
         return request.answer(number, verdict, monitor, contacts)
-    except InputError as error:  # the robots find no room with this seed, or a metric fails
-        raise InputError(f"with {label(setting)}: {each}" if setting else each for each in error.problems) from None
+    aborted = Verdict(scenario.name, seed, (), metrics | {ABORT_REASON: reason}, complete=False)
+    return SweptRun(number, aborted, own_metrics=(), series=None, curves=None)
+
+
+def _require_unchanged(data: Mapping[Path, str]) -> None:
+    """Raise `InputError` unless each file has its digest. The user's code reads the files itself, at any time."""
+    for file, digest in data.items():
+        if file_digest(file) != digest:
+            repair = "restore it and add --resume; on a cluster, every worker needs the same file at this path"
+            raise InputError([f"mission.files: {file} is missing, or has changed since the sweep began; {repair}"])
 
 
 def judged_run(
@@ -368,13 +436,13 @@ def _monitored_run(
         world.close()
 
 
-def on_cluster(address: str, runs: Iterator[tuple[int, str, Callable[[], _Found]]]) -> Iterator[_Found]:
+def on_cluster(address: str, code: SentCode, runs: Iterator[tuple[int, str, Callable[[], _Found]]]) -> Iterator[_Found]:
     """Yield ``run()`` for each ``(seed, setting, run)`` in order of completion, without keeping the results.
 
     If a worker dies, another one repeats its run. joblib's dask backend is not used because it waits forever for a run
     that kills every worker.
 
-    `address` is the scheduler's, such as ``tcp://10.0.0.5:8786`` or ``10.0.0.5:8786``.
+    `address` is the scheduler's, such as ``tcp://10.0.0.5:8786`` or ``10.0.0.5:8786``. The runs use `code`.
 
     Raises
     ------
@@ -388,10 +456,11 @@ def on_cluster(address: str, runs: Iterator[tuple[int, str, Callable[[], _Found]
         from distributed import KilledWorker, as_completed  # noqa: PLC0415 - an extra
 
         names: dict[str, tuple[int, str]] = {}  # seeds and settings by the keys of their futures
+        shared = client.submit(pickle.loads, pickle.dumps(code), pure=False)  # unlike `scatter`, it outlives a worker
 
         def submitted(count: int) -> Iterator[Any]:
             for seed, setting, run in islice(runs, count):
-                future = client.submit(run, pure=False)
+                future = client.submit(run_with, shared, pickled(run), pure=False)
                 names[future.key] = seed, setting
                 yield future
 

@@ -118,7 +118,7 @@ class SweepFigure:
         self._runs[number].append(curves)
 
     def save(self) -> None:
-        """Write the file. Every setting must have a run."""
+        """Write the file."""
         import matplotlib as mpl  # noqa: PLC0415 - slow to import
 
         self.path.parent.mkdir(parents=True, exist_ok=True)
@@ -140,6 +140,10 @@ class SweepFigure:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", RuntimeWarning)  # statistics of values that no seed has
             for number, runs in enumerate(self._runs):
+                if not runs:
+                    absent = ": ".join(filter(None, (self._labels[number], "no run finished")))
+                    entries.append((Line2D([], [], linestyle="none"), textwrap.fill(absent, _LETTERS)))
+                    continue
                 line = _draw_setting(axes, number, runs, name)
                 rates = np.array([run.rate if name == "disagreement" else np.full(4, np.nan) for run in runs])
                 predicted, measured = np.nanmean(rates[:, :2], axis=0)
@@ -156,8 +160,9 @@ class SweepFigure:
         axes.set_ylabel(_LABELS.get(name, name), parse_math=False)
         axes.grid(color="0.9", linewidth=0.5)
         axes.set_axisbelow(True)
-        seeds = len(self._runs[0])
-        _add_legend(figure, entries, f"median and range of {seeds} seeds" if seeds > 1 else None)
+        counts = sorted({len(runs) for runs in self._runs if runs})
+        seeds = f"{counts[0]} to {counts[-1]}" if len(counts) > 1 else str(sum(counts))
+        _add_legend(figure, entries, f"median and range of {seeds} seeds" if sum(counts) > 1 else None)
         return figure
 
 

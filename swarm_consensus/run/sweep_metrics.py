@@ -16,6 +16,7 @@ from swarm_consensus.utilities.plugins import PluginError, guarded, load, missin
 
 Arrays: TypeAlias = Mapping[str, NDArray[Any]]
 Metric: TypeAlias = "str | Callable[[Arrays], Any]"  # a text is module:function
+ABORT_REASON = "abort_reason"  # the metric of a run that could not start, or that ended with an exception
 # The sweep ranks runs by these metrics, or writes them itself. A user's metric replaces any other of its name.
 _RESERVED = (
     "contacts",
@@ -25,6 +26,7 @@ _RESERVED = (
     "lambda2_held_min",
     "settings",
     "series_file",
+    ABORT_REASON,
 )
 
 

@@ -19,6 +19,7 @@ from swarm_consensus.run.sweep_checkpoint import (
     is_checkpoint_of,
     is_in_use,
 )
+from swarm_consensus.run.sweep_code import SweepCode
 from swarm_consensus.run.sweep_figure import SweepFigure
 from swarm_consensus.run.sweep_metrics import Metric, named_metrics
 from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
@@ -35,6 +36,8 @@ class SweepResults:
 
     Attributes
     ----------
+    code
+        The user's code, which the runs must use.
     resumed
         The number of runs that an earlier attempt has finished; known once `keep` has yielded.
     """
@@ -59,11 +62,13 @@ class SweepResults:
         settings = [setting for setting, _ in worlds]
         self.figure = None if plot is None else SweepFigure(Path(plot), settings, plot_series, plot_scale)
         self.request = SweepRequest(named_metrics(metrics), series, plot is not None, plot_series)
+        self.code = SweepCode([world for _, world in worlds], self.request.metrics)
         runs = seeds if isinstance(seeds, range) else [*map(int, seeds)], physics, settings
         asked = __version__, runs, [*self.request.metrics], series, plot is not None, plot_series
         self.table = None if out is None else Path(out)
         has_table = out is not None or tabulates or series or resume
-        self._identity = identity_of([*asked, *[dump(world) for _, world in worlds]]) if has_table else b""
+        texts = (dump(world) for _, world in worlds)
+        self._identity = identity_of([*asked, *texts, self.code.digest]) if has_table else b""
         if out is None and has_table:
             self.table = self._default_table(worlds[0][1].name, resume)
         self.series_folder = _series_folder(self.table) if self.table and series else None
@@ -86,7 +91,7 @@ class SweepResults:
             if not resume:
                 raise InputError([f"--out {table}: its sweep is unfinished; add --resume, or name a new file"])
             if not is_checkpoint_of(checkpoint, self._identity):
-                other = "another world, version or seeds, or other settings, metrics or plots"
+                other = "another world, law, version or seeds, or other data files, settings, metrics or plots"
                 raise InputError([f"--resume: {table} was begun with {other}; repeat those, or name a new file"])
             return True
         if resume and table.exists():

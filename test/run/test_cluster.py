@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import os
 import re
 import signal
@@ -32,6 +33,11 @@ radio: {range_m: 5, loss: 0.2}
 robots: [{group: r, vehicle: rover, count: 2, spawn: {polygon_m: [[-3, -3], [3, -3], [3, 3], [-3, 3]], spacing_m: 1}}]
 expect: {contacts: 0}
 duration_s: 1
+"""
+LAW = """
+from swarm_consensus import PreferredVelocity
+def law(situation):
+    return PreferredVelocity(-{} * situation.position, arrived=False)
 """
 
 
@@ -80,6 +86,30 @@ def test_a_worker_that_is_killed_loses_no_seed(scheduler: str, tmp_path: Path) -
             worker.communicate()
     assert sorted(found, key=lambda verdict: verdict.seed) == [*judged_runs(scenario, SEEDS, jobs=1)]
     assert varied == sweep(world, [0], jobs=1, settings=SETTINGS)
+
+
+@pytest.mark.release
+def test_a_worker_runs_the_callers_law_without_having_it(
+    scheduler: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (project := tmp_path / "project").mkdir()
+    monkeypatch.chdir(project)
+    monkeypatch.syspath_prepend(project)
+    Path("pair.yaml").write_text(WORLD + "mission: {behaviour: 'cluster_law:law'}")
+    worker = started(tmp_path, "worker", scheduler, "--no-nanny", "--nthreads", "1")
+    found = []
+    try:
+        line_with(worker, "Registered to:")
+        for gain in ("0.1", "0.25"):
+            Path("cluster_law.py").write_text(LAW.format(gain))
+            importlib.reload(importlib.import_module("cluster_law"))
+            found += sweep("pair.yaml", [0], cluster=scheduler)
+            assert found[-1:] == sweep("pair.yaml", [0], jobs=1)
+    finally:
+        sys.modules.pop("cluster_law", None)
+        worker.kill()
+        worker.communicate()
+    assert found[0] != found[1]
 
 
 @pytest.mark.release
