@@ -39,7 +39,7 @@ def add_task(subcommands: Any) -> None:
     add.add_argument(
         "file", nargs="?", metavar="FILE", help="YAML or JSON: a task as in a world file, or a list; or CSV"
     )
-    add.add_argument("--encoding", default="", metavar="NAME", help="of a CSV file, such as cp1250 (default: UTF-8)")
+    add.add_argument("--encoding", default="", metavar="NAME", help="of FILE, such as cp1250 (default: UTF-8)")
     add.add_argument("--name", help="without FILE: the name of a task with stops")
     add.add_argument(
         "--stop", dest="stops", action="append", type=_stop, metavar="PLACE[:ACTION]", help=_PLACE + "; repeatable"
@@ -118,9 +118,9 @@ def _contents(args: argparse.Namespace) -> dict[str, Any]:
         raise InputError(["give either a file of tasks, or --name with one --stop for each stop"])
     if not given and Path(args.file).suffix.lower() in (".csv", ".tsv"):
         return dict(read_deliveries(Path(args.file), encoding=args.encoding))
-    if args.encoding:
-        raise InputError([f"--encoding is {args.encoding!r}, but only a .csv or .tsv file can have one; remove it"])
-    content = given or read(read_text(Path(args.file)), args.file)[0]
+    if given and args.encoding:
+        raise InputError([f"--encoding is {args.encoding!r}, but no file is given; remove it"])
+    content = given or read(read_text(Path(args.file), args.encoding), args.file)[0]
     if isinstance(content, list) and content:
         return {f"{args.file}[{index}]": each for index, each in enumerate(content)}
     return {"task" if given else f"{args.file}: task": content}

@@ -3,8 +3,10 @@
 from pathlib import Path
 
 import pytest
+from support.saved_text import SAVED
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.ground_station.fleet.world_text import with_robot
 from swarm_consensus.scenario.reading.find import find_world, load, worlds
 
 SHIPPED = Path(__file__).parents[2] / "worlds"
@@ -99,7 +101,7 @@ def test_folder_is_rejected(here: Path, function: object) -> None:
 
 def test_binary_file_is_rejected(here: Path) -> None:
     (here / "photo.yaml").write_bytes(b"\x89PNG\xff\xfe\x00")
-    assert problems_of(load, "photo.yaml") == "photo.yaml: not a text file in UTF-8"
+    assert problems_of(load, "photo.yaml").startswith("photo.yaml: line 1 is not text in UTF-8")
 
 
 def test_empty_file_is_rejected(here: Path) -> None:
@@ -123,8 +125,39 @@ def test_invalid_file_name_is_reported(here: Path, name: str) -> None:
     assert "no such file" in problems_of(load, name)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_a_file_from_windows_is_read(here: Path, encoding: str) -> None:
+@pytest.mark.parametrize("kind", SAVED)
+def test_a_world_is_the_same_however_it_is_saved(here: Path, kind: str) -> None:
     text = (SHIPPED / "alone.yaml").read_text(encoding="utf-8")
-    (here / "alone.yaml").write_bytes(text.replace("\n", "\r\n").encode(encoding))
+    (here / "alone.yaml").write_bytes(SAVED[kind](text).encode())
     assert load("alone.yaml") == load(SHIPPED / "alone.yaml")
+
+
+@pytest.mark.parametrize(
+    ("data", "problem"),
+    [
+        ("name: a\r\ndescription: Küche".encode("cp1252"), "line 2 is not text in UTF-8 (byte 0xfc); save the file as"),
+        ("name: a".encode("utf-16"), "line 1 is not text in UTF-8"),
+        ("name: a".encode("utf-16-le"), "line 1 has a NUL byte"),
+        (b"name: a\nradio: {b:[1]}", "write a space after the colon (line 2)"),
+        (b'name: a\ndescription: "\\ud83d\\ude00"', "write the character itself (line 2)"),
+        (b"name: a\ndescription: \x1b[32mgreen", "remove the control character U+001B (line 2)"),
+        ("name: ü\ndescription: @home".encode(), "at '@' (line 2)"),
+    ],
+)
+def test_a_world_in_another_form_is_refused_with_its_line(here: Path, data: bytes, problem: str) -> None:
+    (here / "lab.yaml").write_bytes(data)
+    assert problem in problems_of(load, "lab.yaml")
+
+
+def test_a_stored_world_opens_with_the_yaml_that_release_0_6_0_accepted(here: Path) -> None:
+    (here / "verdict.json").write_text("{}")
+    (here / "world.yaml").write_text(
+        'file_version: 1\nname: lab\ndescription: "a:[b \\ud83d\\ude00"\nbounds_m: [[-5, -5], [5, 5]]  # m\n'
+        "radio: {range_m: 6}\nduration_s: 1\nrobots: [{name: r1, vehicle: rover, position_m:[1, 2]}]\n"
+        "mission: {behaviour: go_to, goal_m:[3, 0]}\n"
+    )
+    world = load("world.yaml")
+    assert (world.description, list(world.robots[0].position_m)) == ("a:[b \N{GRINNING FACE}", [1, 2])
+    grown = with_robot((here / "world.yaml").read_text(), {"name": "r2", "vehicle": "rover", "position_m": [3, 3]}, {})
+    assert "name: r2" in grown
+    assert "# m" in grown

@@ -123,17 +123,17 @@ def test_empty_text_is_reported(text: str) -> None:
         (
             "  loss: 0.1",
             "\tloss: 0.1",
-            "while scanning for the next token, found character '\\t' that cannot start any",
+            "while scanning a plain scalar, found a tab character that violates indentation, indent by",
         ),
         ("radio:", "radio: [", "while parsing a flow sequence, "),
         ("  loss: 0.1", "  range_m: 5", "key 'range_m' is given twice (line 6)"),
         ("name: small", "[1, 2]: small", "a key must be text (line 2)"),
         ("name: small", "name: !!python/object:os.system {}", "could not determine a constructor for the tag"),
         ("name: small", "name: !!bool maybe", "not YAML that this program reads: 'maybe'"),
-        ("name: small", "name: *other", "found undefined alias 'other' (line 2)"),
+        ("name: small", "name: *other", "found undefined alias, quote a text that begins with * (line 2)"),
         ("duration_s: 10", "duration_s: 10\n---\nname: second", "expected a single document in the stream"),
         ("name: small", "name: " + "[" * 5000, "too deeply nested"),
-        ("name: small", "name: \x00", "not YAML that this program reads: unacceptable character #x0000"),
+        ("name: small", "name: \x00", "remove the control character U+0000 (line 2)"),
         ("name: small", "name: 2026-13-45", "not YAML that this program reads: month must be in 1..12"),
         # a consistency problem also has a line number
         (

@@ -10,6 +10,7 @@ from swarm_consensus.scenario import limits
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.syntax import text
+from swarm_consensus.scenario.syntax.earlier import read_stored
 
 WORLD = """\
 file_version: 1
@@ -114,6 +115,7 @@ def test_length_of_a_problem_is_bounded(more: str) -> None:
     assert len(problem) <= limits.PROBLEM_LENGTH + len("x.yaml:  (line 10)")
 
 
-def test_yaml_that_only_pyyaml_accepts_is_read() -> None:
-    assert text.read("{a:[1]}", "x.yaml")[0] == yaml.safe_load("{a:[1]}") == {"a": [1]}
-    assert text.read(text.write({"a": "\ud800"}), "x.yaml")[0] == {"a": "\ud800"}
+def test_yaml_that_only_pyyaml_accepts_is_read_in_stored_worlds() -> None:
+    stored = "{a:[1], b:{c:}, d: 'e:[', f: http://g}"
+    assert read_stored(stored, "x.yaml")[0] == yaml.safe_load(stored)
+    assert read_stored(text.write({"a": "\ud800"}), "x.yaml")[0] == {"a": "\N{REPLACEMENT CHARACTER}"}

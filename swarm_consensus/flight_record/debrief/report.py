@@ -42,7 +42,7 @@ from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump_for_run
 from swarm_consensus.scenario.roster import computer_names
-from swarm_consensus.scenario.syntax.text import read
+from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.public import SYSTEM as OPERATORS
 from swarm_consensus.systems.site_updates.public import read_site, site_of, with_site
@@ -279,7 +279,7 @@ def _world(sortie: RecordedSortie, plugins: Collection[str]) -> tuple[Scenario, 
 
 def _settings(world: str) -> dict[str, Any]:
     """Return the keys of a recorded world, except those that say where a robot keeps its copy of the map."""
-    return {key: value for key, value in read(world, "")[0].items() if key not in ("floor_plan", "included_map")}
+    return {key: value for key, value in read_stored(world, "")[0].items() if key not in ("floor_plan", "included_map")}
 
 
 def _unused(name: str, start: str) -> Path:

@@ -19,6 +19,7 @@ from swarm_consensus.scenario.assumed_brakes import LIMITED_SINCE, limit_warning
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.roster import roster_names
+from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import use_copies
 
@@ -96,6 +97,6 @@ def _vehicle(given: str, robot: str, scenario: Scenario, world: str) -> tuple[st
     name = robot if robot in vehicles else next(iter(vehicles))
     if name not in known:
         return name, {name: vehicles[name]}
-    if read(world, WORLD)[0].get("vehicles", {}).get(name) != vehicles[name]:
+    if read_stored(world, WORLD)[0].get("vehicles", {}).get(name) != vehicles[name]:
         raise InputError([f"{given}: vehicles.{name} differs from the fleet's vehicle of that name; rename it"])
     return name, {}

@@ -41,6 +41,7 @@ from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.migration import DERIVED_SINCE, is_migrated
 from swarm_consensus.scenario.reading.stored import Purpose, purpose_of
 from swarm_consensus.scenario.roster import computer_names, robot_names
+from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import MANIFEST, look_in
 from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
@@ -141,7 +142,7 @@ def _upgrade_notes(scenario: Scenario, version: int | None) -> Iterator[str]:
 
 def _role_notes(before: Record, scenario: Scenario) -> Iterator[str]:
     """Yield a note if robots that have begun a log with the earlier folders would refuse the new ones."""
-    earlier = read(before.world, WORLD)[0].get("operators") or ()
+    earlier = read_stored(before.world, WORLD)[0].get("operators") or ()
     old = {(each["name"], each["role"]) for each in earlier if each.get("role")}
     new = {(each.name, each.role) for each in scenario.operators if each.role}
     if scenario.agreement is not None and old and old != new:
@@ -171,7 +172,7 @@ def _driver_notes(robots: Sequence[PlacedRobot], how: Starting) -> list[str]:
 
 def _continued(text: str, source: str, before: Record, notes: list[str]) -> str:
     """Return a world file with the added robots that it lacks, and describe the changes of the roster in `notes`."""
-    old, given = read(before.world, WORLD)[0], text
+    old, given = read_stored(before.world, WORLD)[0], text
     was, names = [entry["name"] for entry in old["robots"]], robot_names(parse(text, source, purpose=Purpose.READ))
     back = [name for name in names if name in before.retired and name not in was]
     if back:

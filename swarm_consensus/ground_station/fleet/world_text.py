@@ -14,6 +14,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import examine, parse
 from swarm_consensus.scenario.reading.stored import Purpose
+from swarm_consensus.scenario.syntax.earlier import in_current_syntax
 from swarm_consensus.scenario.syntax.text import read, write
 
 _LINE = re.compile(r" \(line \d+\)$")
@@ -25,6 +26,7 @@ def with_robot(text: str, entry: Mapping[str, Any], vehicles: Mapping[str, Any])
     The user's comments and layout are kept.
     If the layout does not allow an insertion, as with YAML aliases, the file is written anew without its comments.
     """
+    text = in_current_syntax(text)
     content = read(text, "")[0]
     wanted = content | {"robots": [*content["robots"], entry]}
     if vehicles:

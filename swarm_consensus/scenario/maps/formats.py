@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache, partial
@@ -13,6 +12,7 @@ from typing import Any, NoReturn
 from xml.parsers import expat
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.limits import decoded
 from swarm_consensus.scenario.maps import shapefiles
 from swarm_consensus.scenario.maps.archives import unpacked
 from swarm_consensus.scenario.maps.entries import MapEntry, as_written
@@ -287,21 +287,16 @@ def read_building(path: Path) -> MapEntry:
 def read_route_graph(path: Path) -> MapEntry:
     """Return a route graph, which is in metres whatever system it names; else raise `InputError`."""
     with path.open("rb") as stream:
-        text = _decoded(read_bounded(stream, path)).lstrip()
+        text = decoded(read_bounded(stream, path), path).lstrip()
     content = _parsed(text, path, is_json=True) if text.startswith("{") else None
     if not _has_edges(content):
         raise InputError([f"--route-graph {path}: has no edge with a startid, must be a route graph in GeoJSON"])
     return MapEntry(content, path)
 
 
-def _decoded(data: bytes) -> str:
-    """Only names can have bytes that are not UTF-8, as in a file from Windows."""
-    return data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig", errors="replace")
-
-
 def read_map(path: Path) -> Features | MapEntry | dict[str, Any]:
     """Return the shapes of a vector map, a building, or the keys of a Nav2 map's YAML file; else raise `InputError`."""
-    not_text = InputError([f"{path}: is not a text file; for a map image, pass its YAML file"])
+    not_text = InputError([f"{path}: is not a text file in UTF-8; for a map image, pass its YAML file"])
     if path.suffix.lower() in _IMAGES:
         raise not_text
     with path.open("rb") as stream:
@@ -310,10 +305,15 @@ def read_map(path: Path) -> Features | MapEntry | dict[str, Any]:
         return read_zip(data, path)
     if data.startswith(shapefiles.SIGNATURE) or path.suffix.lower() in shapefiles.PARTS:
         return read_shapefiles(shapefiles.beside(path), path)
-    text = _decoded(data)
-    head = text[:_HEAD].lstrip()
-    if "\0" in head:
+    if path.suffix.lower() in (".kml", ".gml"):  # XML declares its own encoding
+        return read_kml(data, path)
+    if b"\0" in data[:_HEAD]:
         raise not_text
+    return _text_map(decoded(data, path), path)
+
+
+def _text_map(text: str, path: Path) -> Features | MapEntry | dict[str, Any]:
+    head = text[:_HEAD].lstrip()
     if head.startswith("<"):
         return read_kml(text, path)
     if head.startswith("QGC WPL"):

@@ -17,7 +17,7 @@ from swarm_consensus.scenario.identities import Kin
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.reading.find import folder_version
 from swarm_consensus.scenario.reading.migration import is_migrated
-from swarm_consensus.scenario.syntax.text import read
+from swarm_consensus.scenario.syntax.earlier import read_stored
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +50,7 @@ def default_seal(world: Path) -> Sealing:
     """Return the `hardware_seal` of a world file without checking the file, which takes long."""
     security = None
     with suppress(InputError, OSError):  # whoever loads the world reports this
-        content = read(read_text(world), "")[0] if world.is_file() else None
+        content = read_stored(read_text(world), "")[0] if world.is_file() else None
         security = content.get("security") if isinstance(content, dict) else None
     return _seal(isinstance(security, dict) and security.get("seal") == "group", folder_version(world))
 

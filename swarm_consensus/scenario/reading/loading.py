@@ -25,6 +25,7 @@ from swarm_consensus.scenario.reading.migration import migrated, safer_if_new, w
 from swarm_consensus.scenario.reading.stored import STAMP, Purpose, advise, review, warn
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.degrees import InMetres
+from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
 from swarm_consensus.scenario.syntax.text import line_of, read, write
 from swarm_consensus.scenario.systems import ORIGINAL_KEYS, system_type
@@ -131,7 +132,8 @@ def examine(
 ) -> tuple[Scenario, list[str]]:
     """Return the valid part of a world file (see `partly`), and its problems. The arguments are those of `parse`."""
     use_copies(folder)
-    content, node = read(text, source)
+    is_new = purpose is Purpose.NEW and version is None
+    content, node = read(text, source) if is_new else read_stored(text, source)
     if not judged and isinstance(content, dict):
         content.pop("expect", None)
     if _other_version(content):

@@ -26,6 +26,7 @@ from swarm_consensus.scenario.partly import Partly
 
 _type_info = lru_cache(maxsize=None)(inspect.type_info)
 _AMOUNT = re.compile(r"\s*([-+]?(?:\d+[.,]?\d*|[.,]\d+))\s*([^\d\s.,:_][^\d]*\d?)?\s*")
+THOUSANDS = re.compile(r"[-+]?[1-9][0-9]{0,2}[.,][0-9]{3}")  # a whole number in one country, a fraction in another
 _LONGEST = 100  # characters of a number with its unit; `_AMOUNT` takes quadratic time
 _ALIKE = 0.8  # similarity from which an unknown key is a misspelling, and no other word
 _GRID = "; is it a UTM coordinate? Measure in metres from a point on the site, and give that point as origin"
@@ -162,7 +163,8 @@ def _dict_problems(value: Any, member: inspect.Type, path: str) -> Iterator[str]
 def _number_problems(value: Any, kind: inspect.IntType | inspect.FloatType, name: str) -> Iterator[str]:
     whole = isinstance(kind, inspect.IntType)
     if isinstance(value, bool) or not isinstance(value, int if whole else (int, float)):
-        yield f"{name} is {spell(value)}, must be a {'whole ' if whole else ''}number{_typed_otherwise(value, name)}"
+        advice = _typed_otherwise(value, name, whole)
+        yield f"{name} is {spell(value)}, must be a {'whole ' if whole else ''}number{advice}"
         return
     if isinstance(value, float) and not math.isfinite(value):
         yield f"{name} is {value}, must be a finite number"
@@ -180,8 +182,8 @@ def _number_problems(value: Any, kind: inspect.IntType | inspect.FloatType, name
             yield f"{name} is {spell(value)}, must be {relation} {bound:.12g}{hint}"
 
 
-def _typed_otherwise(value: Any, name: str) -> str:
-    """Suggest how to write a number that was given with a unit, a decimal comma or quotes."""
+def _typed_otherwise(value: Any, name: str, whole: bool) -> str:
+    """Suggest how to write a number that was given with a unit, a separator or quotes."""
     amount = _AMOUNT.fullmatch(value) if isinstance(value, str) and len(value) <= _LONGEST else None
     if amount is None:
         return ""
@@ -189,6 +191,12 @@ def _typed_otherwise(value: Any, name: str) -> str:
     if unit:
         meant = next((text for end, text in _UNITS.items() if name.endswith(end)), "")
         return f" without its unit{', in ' + meant if meant else ''}"
+    if THOUSANDS.fullmatch(amount[1]):
+        thousands = number.replace(".", "")
+        fraction = "" if whole else f", or {float(number):g} if you mean a fraction"
+        return f": {thousands}, without a separator or quotes{fraction}"
+    if whole and "." in number:
+        return ""
     return f": {number}, with a point" if "," in value else f": {number}, without quotes"
 
 

@@ -7,14 +7,22 @@ from collections.abc import Iterable
 from typing import Any
 
 import yaml
+from yaml.parser import ParserError
+from yaml.scanner import ScannerError
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.limits import COLLECTIONS, CORNERS, DEPTH, OBSTACLES, VALUES, shortened
+from swarm_consensus.scenario.limits import COLLECTIONS, CORNERS, DEPTH, OBSTACLES, VALUES, count_lines, shortened
 from swarm_consensus.scenario.partly import path_of
 
 _TEXT = 64  # characters that count as one value, since an alias repeats a long text at no cost in the file
 _CORNER_DEPTH = {"bounds_m": 3, "obstacles": 5}  # by top-level key; the file's own mapping has depth 1
 _SIMPLIFY = "crop the map, or import it with a larger --tolerance"
+_TOO_DEEP = f"too deeply nested: the limit is {DEPTH} levels of lists and mappings"
+_ADVICE = {  # by libyaml's problem
+    "found unexpected ':'": "write a space after the colon",
+    "found invalid Unicode character escape code": "write the character itself",
+    "found undefined alias": "quote a text that begins with *",
+}
 _POWER = re.compile(r"[-+]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # PyYAML reads 1e-3 as text
 # Numbers as in YAML 1.2: 010 is ten, not eight, and 1:30 is not ninety.
 _WHOLE = re.compile(r"(?:[-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+)\Z")
@@ -74,7 +82,7 @@ def check_size(events: Iterable[Any]) -> None:
 
 def _excess(depth: int, obstacles: int, corners: int, collections: int) -> str:
     if depth > DEPTH:
-        return f"too deeply nested: the limit is {DEPTH} levels of lists and mappings"
+        return _TOO_DEEP
     if obstacles > OBSTACLES:
         return f"obstacles exceeds the limit of {OBSTACLES:,} obstacles; {_SIMPLIFY}"
     if corners > CORNERS:
@@ -121,8 +129,8 @@ for _tool in (_Loader, _Dumper):
 
 
 # libyaml is five times faster, but PyYAML can be installed without it.
-_FastLoader: Any = type(
-    "_FastLoader",
+_Parser: Any = type(
+    "_Parser",
     (getattr(yaml, "CSafeLoader", yaml.SafeLoader),),
     {"yaml_implicit_resolvers": _Loader.yaml_implicit_resolvers},
 )
@@ -135,33 +143,34 @@ _FastDumper: Any = type(
 
 def read(text: str, source: str) -> tuple[Any, yaml.Node | None]:
     """Return the content of a YAML text and its nodes for `line_of`, or raise `InputError`."""
+    text = text.replace("\u00a0", " ")  # non-breaking spaces come from web pages and some keyboards
     try:
-        node = _nodes(text.replace("\u00a0", " "))  # non-breaking spaces come from web pages and some keyboards
+        check_size(yaml.parse(text, _Parser))
+        node = yaml.compose(text, _Parser)
         return (None if node is None else _Loader("").construct_document(node)), node
     except yaml.MarkedYAMLError as error:
         where = f" (line {error.problem_mark.line + 1})" if error.problem_mark else ""
-        tab = "indent by spaces, not tabs" if "'\\t'" in (error.problem or "") else None
-        problem = ", ".join(filter(None, (error.context, error.problem, tab)))
+        problem = ", ".join(filter(None, (error.context, error.problem, _advice(error, text))))
+        if error.problem == "exceeded maximum nesting depth":  # libyaml reads ahead of `check_size`
+            problem = _TOO_DEEP
         raise InputError([f"{source}: {shortened(problem)}{where}"]) from None
+    except yaml.reader.ReaderError as error:
+        line = count_lines(text.partition(chr(error.character))[0])
+        raise InputError([f"{source}: remove the control character U+{error.character:04X} (line {line})"]) from None
     except (yaml.YAMLError, ValueError, TypeError, LookupError, AttributeError) as error:  # from tags such as !!bool
         reason = str(error).splitlines()[0] if str(error) else type(error).__name__
         raise InputError([f"{source}: " + shortened(f"not YAML that this program reads: {reason}")]) from None
 
 
-def _nodes(text: str) -> yaml.Node | None:
-    try:
-        return _composed(text, _FastLoader)
-    except TooLargeError:
-        raise
-    except (yaml.YAMLError, UnicodeError):
-        # PyYAML's own parser accepts a little more, such as {a:[1]}, and its errors name what it found
-        return _composed(text, _Loader)
-
-
-def _composed(text: str, loader: Any) -> yaml.Node | None:
-    check_size(iter(loader(text).get_event, None))
-    node: yaml.Node | None = yaml.compose(text, loader)
-    return node
+def _advice(error: yaml.MarkedYAMLError, text: str) -> str:
+    """Return the repair or the character that libyaml's message leaves out."""
+    index = error.problem_mark.index if error.problem_mark else len(text)
+    found = text[index : index + 1]
+    if found == "\t":
+        return "indent by spaces, not tabs"
+    if advice := _ADVICE.get(error.problem or ""):
+        return advice
+    return f"at {found!r}" if found and isinstance(error, ScannerError | ParserError) else ""
 
 
 def write(content: Any) -> str:

@@ -6,7 +6,6 @@ import csv
 import io
 import logging
 import re
-from codecs import BOM_UTF8, BOM_UTF16_BE, BOM_UTF16_LE
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
@@ -15,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.limits import FILE_BYTES, PROBLEMS, shortened
+from swarm_consensus.scenario.limits import PROBLEMS, read_text, shortened
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.systems.tasks.model.task import LOAD, UNLOAD
 
@@ -26,66 +25,28 @@ _SPELL_CHECKED = (*_REQUIRED, "priority", "robots")
 _COLUMNS = (*_SPELL_CHECKED, "due_s")
 _DATA = "data."
 _MOST_COLUMNS = 16_384  # as in Excel
-_ENCODE = "save it as CSV UTF-8, or name its encoding, as in --encoding cp1252 (Western), cp1250 or cp1251"
-_BOMS = {BOM_UTF8: "utf-8", BOM_UTF16_LE: "utf-16", BOM_UTF16_BE: "utf-16"}
-# Letters within a Latin word, and signs apart from one. Text in another script, read as Windows-1252, has neither.
-_WESTERN = r"(?<=[A-Za-z])[{0}]{{1,2}}|[{0}]{{1,2}}(?=[A-Za-z])|(?<![^\W\d])[{1}]|[{1}](?![^\W\d])|\u2019"
-_SIGNS = "\xa0€§°²\xb5\u2013—“”…"
-_SHARED = "ÄÖÜäöüßÁáÂâÇçÉéËëÍíÎîÓóÔôÚúÅå"  # the same in the Central European code page, or almost unused there
-# Other letters, where French, Spanish, Portuguese or Danish has them. As è, for example, Czech č precedes a vowel.
-_PLACED = (
-    r"(?i:[èê](?=[b-df-hj-np-tv-z]{1,2}e|[st]\b)|(?<![a-z])à\b|(?<=[aeiou])ñ(?=[aeiouí])|[ãõ](?=[oe])"
-    r"|[øæ](?=[b-dfgk-np-tv]))"
-)
-_PLAUSIBLE = re.compile(f"{_PLACED}|{_WESTERN.format(_SHARED, _SIGNS)}")
-_POSSIBLE = re.compile(_WESTERN.format("À-ÿŒœŠšŽž", _SIGNS))  # enough for a name that must also be in the world file
 _Rows = dict[int, list[str]]  # cells by the number of their row
 
 
 def read_deliveries(path: Path, *, encoding: str = "") -> dict[str, dict[str, Any]]:
     """Return one task for each row, by the row's place in a message. Logs notes, and raises `InputError`.
 
-    `encoding` is that of a file without a byte order mark. The default is UTF-8, or Windows-1252 for Western text.
+    `encoding` is that of the file; the default is UTF-8.
     """
+    text = read_text(path, encoding)
     try:
-        text, is_assumed = _text_of(path, encoding)
         rows = _rows(re.sub(r'\A"?sep=."?\s*\n', "", text))  # a hint for Excel, which it does not count as a row
         if len(rows) < 2:
             raise InputError([f"it has no tasks, must have a row with {', '.join(_REQUIRED)}, and one per task"])
         titles = rows.pop(min(rows))
         header = [_DATA + each[len(_DATA) :] if each.lower().startswith(_DATA) else each.lower() for each in titles]
-        problems = [*_header_problems(header)] or [*_row_problems(header, rows)]
-        if problems := problems or ([*_encoding_problems(header, rows)][:1] if is_assumed else []):
+        if problems := [*_header_problems(header)] or [*_row_problems(header, rows)]:
             raise InputError(problems)
     except InputError as error:
         raise InputError(shortened(f"{path}: {each}") for each in error.problems[:PROBLEMS]) from None
-    for note in _notes(header, rows, is_assumed):
+    for note in _notes(header, rows):
         _LOG.warning("note: %s: %s", path, shortened(note))
     return {f"{path}, row {number}: task": _task(dict(zip(header, row, strict=False))) for number, row in rows.items()}
-
-
-def _text_of(path: Path, encoding: str) -> tuple[str, bool]:
-    """Return the text, and whether its code page is assumed. Excel's plain CSV has that of its Windows."""
-    try:
-        with path.open("rb") as file:
-            data = file.read(FILE_BYTES + 1)
-    except OSError as error:
-        raise InputError([(error.strerror or str(error)).lower()]) from None
-    if len(data) > FILE_BYTES:
-        raise InputError([f"the file exceeds the limit of {FILE_BYTES // 10**6} MB; split it"])
-    stated, is_assumed = next((name for mark, name in _BOMS.items() if data.startswith(mark)), encoding), False
-    try:
-        text = data.decode(stated or "utf-8")
-    except LookupError:
-        raise InputError([f"--encoding is {spell(encoding)}, which is not known; {_ENCODE}"]) from None
-    except ValueError:
-        if stated:
-            raise InputError([f"it is not text in {stated}; {_ENCODE}"]) from None
-        text, is_assumed = data.decode("cp1252", errors="replace"), True
-    if (index := text.find("\0")) >= 0:
-        line = text.count("\n", 0, index) + 1
-        raise InputError([f"line {line} has a NUL byte, so the file is damaged or in another format; {_ENCODE}"])
-    return text.removeprefix("\ufeff"), is_assumed
 
 
 def _rows(text: str) -> _Rows:
@@ -125,6 +86,8 @@ def _meant(column: str, header: set[str]) -> str:
     """Return the known column of which an unknown one is probably a misspelling, or ''."""
     if re.match(r"(data|d[at]{2,4}(?=\.)|date(?=\.))([\W_]|$)", column):
         return f"{_DATA}KEY"
+    if re.fullmatch(r"due[\W_]*s\W*", column):
+        return "due_s"
     absent = [each for each in _SPELL_CHECKED if each not in header]
     near = get_close_matches(column[:40], absent, 1, 0.65) or get_close_matches(column[:40], _SPELL_CHECKED, 1, 0.8)
     return next(iter(near or [each for each in absent if each not in _REQUIRED and each[:5] in column]), "")
@@ -155,18 +118,7 @@ def _row_problems(header: list[str], rows: _Rows) -> Iterator[str]:
             yield f"row {number} has no value in the column {empty[0]}; give one, or remove the row if it is no order"
 
 
-def _encoding_problems(header: list[str], rows: _Rows) -> Iterator[str]:
-    for number, cells in rows.items():
-        for column, cell in zip(header, cells, strict=False):
-            known = _PLAUSIBLE if column == "name" or column.startswith(_DATA) else _POSSIBLE
-            for text in (column, cell) if cell and _is_used(column) else ():
-                if not known.sub("", text).isascii():
-                    yield f"it is not in UTF-8, and row {number} is {spell(text)} only if it is Western; {_ENCODE}"
-
-
-def _notes(header: list[str], rows: _Rows, is_assumed: bool) -> Iterator[str]:
-    if is_assumed:
-        yield "it is not in UTF-8, and is read as Windows-1252; if that is wrong, pass --encoding"
+def _notes(header: list[str], rows: _Rows) -> Iterator[str]:
     if extra := [each for each in header if each and not _is_used(each)]:
         yield f"not used: the columns {', '.join(map(spell, extra))}; to pass one to the robot, name it {_DATA}KEY"
     used = 1 + max(index for index, column in enumerate(header) if _is_used(column))
@@ -189,8 +141,8 @@ def _whole(text: str) -> int | str:
 
 
 def _place(text: str) -> dict[str, Any]:
-    """No name of a place has a comma, so a cell with one is a point."""
+    """No name of a place has a comma, so a cell with one is a point. ``3,5, 4`` has a decimal comma, and is none."""
     with suppress(ValueError):
-        if "," in text:
+        if "," in text and not (re.search(r"\d,\d", text) and ", " in text):
             return {"at_m": [float(each) for each in text.split(",")]}
     return {"place": text}

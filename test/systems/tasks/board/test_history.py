@@ -100,20 +100,21 @@ def test_an_archive_is_a_window_on_its_sequence(steps):
 
 
 @pytest.mark.parametrize(
-    "saved",
+    ("saved", "encoding"),
     [
-        'name,from,to,priority,data.Pallet\n007,Küche,"3, 4.5",2,"a,b"\n'.encode(),
-        "Name;From;To;Priority;Data.Pallet;\r\n007;Küche;3,4.5;2,0;a,b;\r\n;;;;;\r\n".encode("cp1252"),
-        "sep=;\nname;from;to;priority;data.Pallet\n007; Küche ;3,4.5;2;a,b".encode("utf-8-sig"),
-        "name\tfrom\tto\tpriority\tdata.Pallet\r007\tKüche\t3,4.5\t2\ta,b\r".encode("utf-16"),
+        ('name,from,to,priority,data.Pallet\n007,Küche,"3, 4.5",2,"a,b"\n', ""),
+        ("Name;From;To;Priority;Data.Pallet;\r\n007;Küche;3,4.5;2,0;a,b;\r\n;;;;;\r\n", "cp1252"),
+        ("\ufeffsep=;\nname;from;to;priority;data.Pallet\n007; Küche ;3,4.5;2;a,b", ""),
+        ("name\tfrom\tto\tpriority\tdata.Pallet\r007\tKüche\t3,4.5\t2\ta,b\r", "utf-16"),
     ],
     ids=["plain", "german excel", "hint", "unicode text"],
 )
-def test_a_spreadsheet_becomes_deliveries(saved, tmp_path):
-    (tmp_path / "orders.csv").write_bytes(saved)
+def test_a_spreadsheet_becomes_deliveries(saved, encoding, tmp_path):
+    (tmp_path / "orders.csv").write_bytes(saved.encode(encoding or "utf-8"))
     stops = [{"place": "Küche", "action": "load"}, {"at_m": [3, 4.5], "action": "unload"}]
     wanted = {"name": "007", "stops": stops, "priority": 2, "robots": [], "data": {"Pallet": "a,b"}}
-    assert read_deliveries(tmp_path / "orders.csv") == {f"{tmp_path}/orders.csv, row 2: task": wanted}
+    found = read_deliveries(tmp_path / "orders.csv", encoding=encoding)
+    assert found == {f"{tmp_path}/orders.csv, row 2: task": wanted}
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """A CSV file of orders is read whole and as written, or refused."""
 
 import pytest
+from support.saved_text import SAVED
 
 from swarm_consensus import InputError
 from swarm_consensus.cli import main
@@ -29,11 +30,14 @@ def read(tmp_path):
         (HEADER + "a,in,out," + "x" * 200_000, "row 2 has a cell of over 131,072 characters"),
         (HEADER + "a,in,out,\0\0", "line 2 has a NUL byte"),
         ((HEADER + "a,in,out,").encode("utf-16-le"), "NUL byte.*--encoding"),
-        (b"\xef\xbb\xbf" + (HEADER + "a,in,out,Käse").encode("cp1252"), "not text in utf-8"),
+        (b"\xef\xbb\xbf" + (HEADER + "a,in,out,Käse").encode("cp1252"), "line 2 is not text in UTF-8"),
         (HEADER + "a,in,out,\nTotal,,,1", "row 3 has no value in the column from"),
         (HEADER + "a,in,out,\nb,in", "row 3 has 2 cells, must have 4"),
         ("name,from,to,data.a,data.b\na,in,out,x,y\nb,in,out,big, red,\n", "row 3 has 6 cells, must have 5"),
         ("name,from,to,data.a,data.a\na,in,out,x,y", "the same name, 'data.a'"),
+        ("name,from,to,Due (s)\na,in,out,60", "did you mean 'due_s'"),
+        ("Orders of Monday\n\n" + HEADER + "a,in,out,", "the column name is missing"),
+        ((HEADER + "a,in,out,").encode("utf-16"), "line 1 is not text in UTF-8.*--encoding"),
         ("name,from,to,priorty\na,in,out,1", "did you mean 'priority'"),
         ("name,from,to,Assigned robot\na,in,out,r", "did you mean 'robots'"),
         ("name,from,to,data_pallet\na,in,out,1", "did you mean 'data.KEY'"),
@@ -53,37 +57,33 @@ def test_quotes_and_line_breaks_are_kept(read, cell):
 
 @pytest.mark.parametrize(
     ("text", "encoding"),
-    [
-        ("Заказ 1", "cp1251"),
-        ("Paweł", "cp1250"),
-        ("kočka", "cp1250"),
-        ("večer", "cp1250"),
-        ("příjem", "cp1250"),
-        ("dzień", "cp1250"),
-        ("marfă", "cp1250"),
-        ("caffè", "cp1252"),  # the same byte as č
-        ("Lösung", "cp850"),
-        ("Käse", "mac_roman"),
-        ("注文", "shift_jis"),
-        ("订单", "gbk"),
-    ],
+    [("Kućni aparati", "cp1250"), ("Größe", "cp1252"), ("Заказ 1", "cp1251"), ("Käse", "mac_roman"), ("订单", "gbk")],
 )
-def test_an_ambiguous_code_page_must_be_named(read, text, encoding):
+def test_a_code_page_must_be_named(read, text, encoding):
     content = f"{HEADER}a,in,out,{text}".encode(encoding)
-    with pytest.raises(InputError, match=r"row 2 is .* --encoding"):
+    with pytest.raises(InputError, match=r"orders.csv: line 2 is not text in UTF-8 .* --encoding"):
         read(content)
     assert read(content, encoding=encoding)[0]["data"] == {"note": text}
 
 
-@pytest.mark.parametrize("text", ["pièce à côté", "forêt", "almacén España", "estação", "Smørrebrød på", "Größe"])
-def test_western_words_are_read_as_in_release_0_5_0(read, text):
-    assert read(f"{HEADER}a,in,out,{text}".encode("cp1252"))[0]["data"] == {"note": text}
+@pytest.mark.parametrize("separator", ",;\t")
+@pytest.mark.parametrize("kind", SAVED)
+def test_orders_are_the_same_however_they_are_saved(read, kind, separator):
+    text = 'name,from,to,priority,data.note\nKüche 1,in,out,2,"big box"\nb,out,in,-1,\n'
+    assert read(SAVED[kind](text.replace(",", separator))) == read(text)
 
 
-def test_western_text_that_is_plausible_or_names_a_place_is_read_with_a_note(read, caplog):
-    (task,) = read(f"{HEADER}Größe 3,Entrepôt,out,5 °C für 3 €".encode("cp1252"))
-    assert (task["name"], task["stops"][0]["place"], task["data"]["note"]) == ("Größe 3", "Entrepôt", "5 °C für 3 €")
-    assert "read as Windows-1252" in caplog.text
+def test_a_point_with_a_decimal_comma_is_not_read_as_three_coordinates(read):
+    (task,) = read("name;from;to\na;3,5, 4;3.5, 4\n")
+    assert [stop.get("at_m") for stop in task["stops"]] == [None, [3.5, 4.0]]  # the check refuses an unknown place
+
+
+@pytest.mark.parametrize("column", ["priority", "due_s"])
+@pytest.mark.parametrize("cell", ["1,200", "1.200"])
+def test_the_advice_for_thousands_keeps_their_value(tmp_path, capsys, column, cell):
+    (path := tmp_path / "orders.csv").write_text(f"name;from;to;{column}\na;1,1;2,2;{cell}\n")
+    assert main(["task", "add", str(path), "--scenario", "warehouse"]) == 2
+    assert "number: 1200, without a separator" in capsys.readouterr().err
 
 
 def test_extra_columns_and_short_rows_get_notes(read, caplog):
