@@ -67,16 +67,15 @@ def _export(folder: Path, file_format: str | None) -> None:
 
 
 def _debrief(args: argparse.Namespace) -> None:
-    from rich.console import Console  # noqa: PLC0415
-
     from swarm_consensus.flight_record.debrief.report import write_debrief  # noqa: PLC0415
     from swarm_consensus.flight_record.debrief.sorties import are_simultaneous, find_sorties, select  # noqa: PLC0415
     from swarm_consensus.flight_record.reader import read_sessions  # noqa: PLC0415
     from swarm_consensus.run.experiment import show  # noqa: PLC0415
+    from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
     if missing := [path for path in args.paths if not path.exists()]:
         raise InputError(f"{path}: no such file or folder" for path in missing)
-    console = Console()
+    console = terminal()
     sessions, skipped = read_sessions(*args.paths)
     notes = [f"Skipped {why}" for why in skipped[:_MOST_SKIPPED]]
     notes += [f"Skipped {len(skipped) - _MOST_SKIPPED} more files."] * (len(skipped) > _MOST_SKIPPED)
@@ -97,13 +96,12 @@ def _debrief(args: argparse.Namespace) -> None:
 
 
 def _table(sorties: Sequence[RecordedSortie], chosen: RecordedSortie) -> Table:
-    from rich.markup import escape  # noqa: PLC0415
     from rich.table import Table  # noqa: PLC0415
 
     table = Table("sortie", "start", "duration", "fingerprint", "records of", "")
     for number, each in enumerate(sorties, 1):
         remarks = ["no motion"] * (not each.has_motion) + ["selected"] * (each is chosen)
-        fingerprint = escape(each.records[0].session.header.fingerprint[:8])
-        robots = escape(", ".join(each.robots))
+        fingerprint = each.records[0].session.header.fingerprint[:8]
+        robots = ", ".join(each.robots)
         table.add_row(str(number), each.start, f"{each.duration:.0f} s", fingerprint, robots, ", ".join(remarks))
     return table

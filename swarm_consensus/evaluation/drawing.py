@@ -33,8 +33,6 @@ _HOVER = "hover:"  # prefix of the SVG id of a line that has a tooltip
 _STYLE: Any = {
     "svg.fonttype": "none",  # text stays text, in the reader's font
     "svg.hashsalt": "swarm_consensus",  # the same run gives the same bytes
-    "text.parse_math": False,  # users' names and units may contain $
-    "text.usetex": False,
     "figure.autolayout": False,
     "figure.constrained_layout.use": False,
     "font.size": 8.25,
@@ -69,14 +67,23 @@ class ReportFigure:
 
 
 @contextmanager
+def plain_text() -> Iterator[None]:
+    """Draw the text that is created in this context as it is written: users' names and units may contain ``$``."""
+    import matplotlib as mpl  # noqa: PLC0415
+
+    with mpl.rc_context({"text.parse_math": False, "text.usetex": False}), warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "Glyph .* missing from")  # a browser has its own fonts
+        yield
+
+
+@contextmanager
 def figure_of(plot: Plot, width: float, height: float) -> Iterator[Figure]:
     """Draw a plot on a new figure, with its size in inches. Render it inside the context, where the style applies."""
     import matplotlib as mpl  # noqa: PLC0415
     from matplotlib.figure import Figure  # noqa: PLC0415
     from matplotlib.transforms import offset_copy  # noqa: PLC0415
 
-    with mpl.rc_context(_STYLE), warnings.catch_warnings():
-        warnings.filterwarnings("ignore", "Glyph .* missing from")  # the browser has its own fonts
+    with mpl.rc_context(_STYLE), plain_text():
         figure = Figure(figsize=(width, height))
         figure.subplots_adjust(_LEFT / width, _BELOW / height, 1.0 - _EDGE / width, 1.0 - _EDGE / height)
         axes = figure.add_subplot()

@@ -132,7 +132,7 @@ def places(axes: Axes, scenario: Scenario) -> None:
             arrow = {"arrowstyle": "->", "color": BLACK, "lw": 0.8}
             axes.annotate("", (at[0], at[1]), (start[0], start[1]), arrowprops=arrow)
         if len(scenario.places) <= MOST_ON_MAP:
-            axes.annotate(place.name, (at[0], at[1]), (5, 5), textcoords="offset points", size=7, parse_math=False)
+            axes.annotate(place.name, (at[0], at[1]), (5, 5), textcoords="offset points", size=7)
 
 
 def _failed(series: Series) -> Any:

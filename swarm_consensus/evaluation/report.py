@@ -17,7 +17,7 @@ from msgspec import structs
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
-from swarm_consensus.evaluation.drawing import ReportFigure, figure_of, svg, time_axes
+from swarm_consensus.evaluation.drawing import ReportFigure, figure_of, plain_text, svg, time_axes
 from swarm_consensus.evaluation.formation import assigns_slots
 from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.evaluation.law_plots import law_figures
@@ -56,8 +56,9 @@ def plot_map(scenario: Scenario, series: Series, axes: Axes | None = None) -> Ax
         import matplotlib.pyplot as plt  # noqa: PLC0415 - selects a backend
 
         axes = plt.subplots(layout="constrained")[1]
-    _draw_map(axes, scenario, series)
-    axes.legend(loc="lower left", bbox_to_anchor=(0.0, 1.0), ncols=4, frameon=False, fontsize="small")
+    with plain_text():
+        _draw_map(axes, scenario, series)
+        axes.legend(loc="lower left", bbox_to_anchor=(0.0, 1.0), ncols=4, frameon=False, fontsize="small")
     return axes
 
 

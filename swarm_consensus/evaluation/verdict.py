@@ -9,8 +9,8 @@ from typing import Any
 import msgspec
 import numpy as np
 from msgspec.structs import replace
-from rich.markup import escape
 from rich.table import Table
+from rich.text import Text
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.arrival import ArrivalRecord
@@ -366,15 +366,15 @@ def _metrics(monitor: Monitor, contacts: Sequence[Contact]) -> dict[str, Any]:
 
 def table(verdict: Verdict) -> Table:
     """Return the verdict as a table for the terminal."""
-    shown = Table("expectation", "bound", "measured", "", "where", title=escape(verdict.title))
+    shown = Table("expectation", "bound", "measured", "", "where", title=Text(verdict.title, "table.title"))
     expectations = list(verdict.expectations)
     if not expectations and verdict.metrics.get("contacts") == 0:  # what the run was judged by all the same
         expectations += at_most("contacts", 0, 0, "")
     for each in expectations:
         colour = "green" if each.held else "yellow" if each.open or not each.measured else "bold red"
-        mark = f"[{colour}]{each.mark(verdict.complete)}[/]"  # colour is not the only cue
-        shown.add_row(escape(each.name), escape(each.bound), escape(each.value), mark, escape(each.detail))
+        mark = Text(each.mark(verdict.complete), colour)  # colour is not the only cue
+        shown.add_row(*map(Text, (each.name, each.bound, each.value)), mark, Text(each.detail))
     for breach in verdict.breaches:
-        name, bound, value, mark, detail = breach.row
-        shown.add_row(name, bound, value, f"[bold yellow]{mark}[/]", escape(detail))
+        *cells, word, detail = breach.row
+        shown.add_row(*map(Text, cells), Text(word, "bold yellow"), Text(detail))
     return shown

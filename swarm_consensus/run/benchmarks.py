@@ -64,7 +64,7 @@ def run_benchmarks(names: Sequence[str]) -> int:
         raise InputError(f"there is no benchmark '{name}'{nearest(name, known)}" for name in unknown)
     statuses, console = [], terminal()
     for name in names or (name for name in known if name not in MADE):
-        console.print(f"== {name}: {_purpose(known[name])}", highlight=False, markup=False)
+        console.print(f"== {name}: {_purpose(known[name])}", highlight=False)
         statuses.append(subprocess.run([sys.executable, str(known[name])], check=False).returncode)
     return next((status for status in statuses if status), 0)
 

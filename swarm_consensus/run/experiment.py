@@ -15,8 +15,8 @@ from typing import Any
 import msgspec
 import numpy as np
 from rich.console import Console
-from rich.markup import escape
-from rich.table import Table
+from rich.table import Column, Table
+from rich.text import Text
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation.recovery import reporting_full_disk
@@ -152,17 +152,20 @@ def make_world(options: Options, scenario: Scenario, robots: tuple[PlacedRobot, 
 
 
 def show(result: Run, console: Console) -> None:
-    """Print the verdict, its notes, and the paths of the report and the run folder."""
+    """Print the verdict, its notes, and the paths of the report and the run folder.
+
+    The `console` may be a user's, which reads markup in strings.
+    """
     console.print(table(result.verdict))
     for sheet in result.sheets:
-        shown = Table(*sheet.columns, title=sheet.title)
+        shown = Table(*[Column(Text(each)) for each in sheet.columns], title=Text(sheet.title, "table.title"))
         for row in sheet.rows:
-            shown.add_row(*map(escape, row))
+            shown.add_row(*map(Text, row))
         console.print(shown)
     for note in result.verdict.notes:
-        console.print(f"note: {note}", highlight=False, soft_wrap=True)
-    console.print(f"Report: {result.folder / 'report.html'}", highlight=False, soft_wrap=True)
-    console.print(f"Run folder: {result.folder}", highlight=False, soft_wrap=True)
+        console.print(Text(f"note: {note}"), soft_wrap=True)
+    console.print(Text(f"Report: {result.folder / 'report.html'}"), soft_wrap=True)
+    console.print(Text(f"Run folder: {result.folder}"), soft_wrap=True)
 
 
 def _read(world: WorldSource, folder: Path) -> tuple[Scenario, str]:
@@ -207,7 +210,7 @@ def _run(options: Options, simulation: Engine, folder: Path, console: Console, d
         stopped = KeyboardInterrupt()
     if stopped is not None:
         if not isinstance(stopped, BrokenPipeError | SystemExit):
-            console.print(f"Run folder: {folder}", highlight=False, soft_wrap=True)
+            console.print(Text(f"Run folder: {folder}"), soft_wrap=True)
         raise stopped
     return result
 

@@ -100,12 +100,20 @@ def missing(module: ModuleType, name: str) -> PluginError:
 def where(error: Exception) -> str:
     """Describe an exception with the innermost line of the user's code."""
     if isinstance(error, SyntaxError):
-        return f"{error.filename}:{error.lineno}: {error.msg}"
+        return encodable(f"{error.filename}:{error.lineno}: {error.msg}")
     frames = traceback.extract_tb(error.__traceback__)
     others = (_OURS, "<frozen")
     users = [each for each in frames if not each.filename.startswith(others) and "site-packages" not in each.filename]
     last = (users or frames)[-1]
-    return f"{last.filename}:{last.lineno}: {type(error).__name__}: {error}"
+    return encodable(f"{last.filename}:{last.lineno}: {type(error).__name__}: {error}")
+
+
+def encodable(text: str) -> str:
+    """Return text from a user's code with escapes for lone surrogates, which no message or file can hold.
+
+    Python puts them into file names and arguments for bytes that are not UTF-8.
+    """
+    return text.encode(errors="backslashreplace").decode()
 
 
 def _look_in_working_directory() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.ground_station.fleet.record import GROUND, RECORD, read_record
-from swarm_consensus.ground_station.fleet.starter import OURS, START, Starting, check_arguments
+from swarm_consensus.ground_station.fleet.starter import OURS, START, Starting, check_arguments, check_user
 
 _ARGUMENT = re.compile(r"\b([a-z_][a-z_0-9]*):=")
 _DOMAIN = re.compile(r"^export ROS_DOMAIN_ID=", re.MULTILINE)
@@ -66,6 +66,7 @@ def _changed(settings: FleetSettings, given: GivenSettings) -> FleetSettings:
         domain=old.domain if given.domain is None else given.domain,
         user=old.user if given.user is None else given.user,
     )
+    check_user(starting.user)
     return FleetSettings(starting, settings.seed if given.seed is None else given.seed)
 
 

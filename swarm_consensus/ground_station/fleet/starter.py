@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import reprlib
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -23,6 +24,7 @@ _RECORDER = ("record", "record_folder", "record_mb")
 _WITHOUT_VEHICLE = ("params_file", "use_sim_time", "seal", "swarm", "on_board", "tx", "rx", *_RECORDER, *DESCRIPTIONS)
 _OF_A_STATION = ("seal", "swarm", "link", "peers")
 _ROBOT = re.compile(r" robot:=(\w+) ")
+_ACCOUNT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@-]{0,254}")  # means the same to systemd, rsync and the shell
 _ARGUMENT = re.compile(r"([a-z_][a-z_0-9]*):=(.*)")
 
 _SCRIPT = """\
@@ -118,9 +120,11 @@ def startings(scenario: Scenario, how: Starting) -> dict[str, tuple[Starting, in
 def files(robot: str, how: Starting, number: int = 1) -> dict[str, str]:
     """Return a robot's start script and systemd unit, by file name. `number` is as for `arguments_of`.
 
-    Raises `InputError` if a launch argument is malformed, selects an invalid link, or is set by the script itself.
+    Raises `InputError` if the user or a launch argument is malformed, or if an argument selects an invalid link or is
+    set by the script itself.
     """
     check_arguments(how.arguments)
+    check_user(how.user)
     read_link(launch_values(how.arguments))
     arguments = "".join(f"{shlex.quote(each)} " for each in arguments_of(robot, number, how))
     return {
@@ -140,6 +144,13 @@ def check_arguments(arguments: Sequence[str]) -> None:
             problems.append(f"'{argument}': {found[1]} is set by each robot's start script; leave it out")
     if problems:
         raise InputError(problems)
+
+
+def check_user(user: str) -> None:
+    """Raise `InputError` unless the text is the name of an account. systemd runs a unit with an empty one as root."""
+    if not _ACCOUNT.fullmatch(user):
+        rule = "must be the name of an account on the robots: letters and digits, with _ . @ or - among them"
+        raise InputError([f"--user is {reprlib.repr(user)}, {rule}"])
 
 
 def is_unicast(how: Starting) -> bool:

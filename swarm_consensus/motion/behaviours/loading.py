@@ -22,7 +22,7 @@ from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, Prefe
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
 from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.plugins import PluginError, load, missing, offered, where
+from swarm_consensus.utilities.plugins import PluginError, encodable, load, missing, offered, where
 
 logger = logging.getLogger(__name__)
 
@@ -134,7 +134,7 @@ def _flag(value: Any, field: str, source: str) -> bool:
 def _text(value: Any, field: str, source: str) -> str:
     if not isinstance(value, str):
         raise _invalid(source, field, value, "a text")
-    return str(value)[:80]
+    return encodable(value[:80])[:80]
 
 
 def _left(value: Any, source: str) -> float | None:

@@ -20,4 +20,4 @@ class CommandLine(Protocol):
         """Add a subcommand that prints tables from the replicated log of a run folder or of a running robot."""
 
     def show(self, *tables: Any) -> None:
-        """Print tables of the library rich."""
+        """Print tables of the library rich. Strings are not read as markup; give a style with `rich.text.Text`."""

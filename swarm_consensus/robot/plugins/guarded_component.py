@@ -27,7 +27,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.utilities.plugins import PluginError, where
+from swarm_consensus.utilities.plugins import PluginError, encodable, where
 
 MESSAGE_BYTES = 200  # that a `RobotPart` may send per frame, as MessagePack
 
@@ -94,6 +94,10 @@ def _messages(messages: Iterable[Raw]) -> tuple[Raw, ...]:
     return found
 
 
+def _text(value: Any) -> str:
+    return encodable(str(value))
+
+
 def _ignore(_: Any) -> None:
     return None
 
@@ -114,8 +118,8 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "reserved_bytes": int,
     "value": lambda value: None if value is None else np.array(value, dtype=float).reshape(-1),
     "answer": lambda answer: None if answer is None else bytes(answer),
-    "publications": lambda topics: {str(name): [*map(str, texts)] for name, texts in topics.items()},
-    "refused": lambda counts: {str(cause): int(count) for cause, count in counts.items()},
+    "publications": lambda topics: {str(name): [*map(_text, texts)] for name, texts in topics.items()},
+    "refused": lambda counts: {_text(cause): int(count) for cause, count in counts.items()},
 }
 
 
@@ -154,7 +158,7 @@ class GuardedComponent(SystemComponent):
         return self._constraints
 
     def reason_to_hold(self) -> str | None:
-        reason: str | None = self._call("reason_to_hold", lambda reason: str(reason) if reason else None)
+        reason: str | None = self._call("reason_to_hold", lambda reason: _text(reason) if reason else None)
         self._raise()
         return reason
 
@@ -209,11 +213,11 @@ class GuardedComponent(SystemComponent):
 
 
 def _reply(reply: tuple[Any, Any]) -> tuple[bool, str]:
-    return bool(reply[0]), str(reply[1])
+    return bool(reply[0]), _text(reply[1])
 
 
 def _plain(status: Mapping[str, float | str]) -> Mapping[str, float | str]:
-    return {str(key): each if isinstance(each, str) else float(each) for key, each in status.items()}
+    return {_text(key): _text(each) if isinstance(each, str) else float(each) for key, each in status.items()}
 
 
 def guarded_component(system: Any, robot: RobotContext) -> GuardedComponent | None:

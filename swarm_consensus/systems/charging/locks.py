@@ -10,7 +10,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement.machines import LOCKS, PERMITS, Machines
@@ -182,9 +181,9 @@ def tenures_table(locks: Locks) -> Table:
         begun = str(each.index) if each.index else f"before {locks.since}"
         shown.add_row(
             str(each.token),
-            escape(each.queue),
-            escape(locks.places[each.queue][each.slot]) if each.queue in locks.places else "",
-            escape(name_of(locks.log.roster_at(each.index or locks.since - 1), each.robot)),
+            each.queue,
+            locks.places[each.queue][each.slot] if each.queue in locks.places else "",
+            name_of(locks.log.roster_at(each.index or locks.since - 1), each.robot),
             *times,
             each.ended or "held",
             f"{begun} to {each.end}" if each.end else f"from {begun}",
@@ -199,5 +198,5 @@ def queues_table(locks: Locks) -> Table:
     for queue, place in locks.queues.items():
         held = ", ".join(f"{name_of(names, grant.robot)} ({grant.token})" for grant in place.grants)
         waiting = ", ".join(name_of(names, robot) for robot in place.waiting)
-        shown.add_row(escape(queue), str(place.permits), escape(held) or "nobody", escape(waiting) or "nobody")
+        shown.add_row(queue, str(place.permits), held or "nobody", waiting or "nobody")
     return shown

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from rich.markup import escape
 from rich.table import Table
+from rich.text import Text
 
 from swarm_consensus.agreement.byzantine.messages import ProvenDecision, Rules
 from swarm_consensus.agreement.byzantine.votes import Conflict, KeyRing, Poll, SignedVote, is_proof
@@ -113,7 +113,5 @@ def decisions_table(rows: list[Row]) -> Table:
     """Format the rows as a table."""
     shown = Table("decision", "kept by", "what", "")
     for row in rows:
-        shown.add_row(
-            row.decision, escape(row.robot), escape(row.what), "proven" if row.sound else "[bold red]PROVES NOTHING[/]"
-        )
+        shown.add_row(row.decision, row.robot, row.what, "proven" if row.sound else Text("PROVES NOTHING", "bold red"))
     return shown

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement.machines import JOBS
@@ -58,12 +57,12 @@ def jobs_table(log: SharedLog, jobs: dict[str, tuple[str, JobState]]) -> Table:
     """Return one row per retained attempt, with each job's newest last."""
     shown = Table("job", "due", "done up to", "attempt", "at occurrence", "by", "outcome")
     for name, (due, job) in jobs.items():
-        first = (escape(name), escape(due), when(second_of(job.done)) if job.done else "nothing yet")
+        first = (name, due, when(second_of(job.done)) if job.done else "nothing yet")
         if not job.attempts:
             shown.add_row(*first, "", "", "", "")
         for place, attempt in enumerate(job.attempts):
             robot = log.names[attempt.robot] if attempt.robot < len(log.names) else "a former robot"
-            cells = (str(attempt.token), when(second_of(attempt.number)), escape(robot), attempt.outcome)
+            cells = (str(attempt.token), when(second_of(attempt.number)), robot, attempt.outcome)
             shown.add_row(*(first if place == 0 else ("", "", "")), *cells)
     return shown
 

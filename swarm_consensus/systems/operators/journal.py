@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import msgspec
-from rich.markup import escape
 from rich.table import Table
+from rich.text import Text
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.folder_disk import FOLDER, why_empty
@@ -203,19 +203,17 @@ def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -
             elif (line := read_line(data)) is not None and robot not in holders.get(line, ()):
                 holders.setdefault(line, []).append(robot)
                 proposers[line.index] = proposers.get(line.index) or signed.get(line.robot, "")
-    title = f"Journal of {escape(scenario.name)}"
+    title = f"Journal of {scenario.name}"
     table = Table("entry", "when", "who", "what", "by", "", "why", "kept by", title=title)
     for line in sorted(holders, key=lambda each: (each.index, not each.number, each.ruling.action)):
         index, ruling, kept = line.index, line.ruling, holders[line]
-        mark = "[green]allowed[/]" if ruling.allowed else "[bold red]denied[/]"
-        by = escape(proposers[index]) or (names[line.robot] if line.robot < len(names) else str(line.robot))
-        who = f"{escape(ruling.author)} no. {line.number}"
+        mark = Text("allowed", "green") if ruling.allowed else Text("denied", "bold red")
+        by = proposers[index] or (names[line.robot] if line.robot < len(names) else str(line.robot))
+        who = f"{ruling.author} no. {line.number}"
         if not line.number and ruling.action != BUNDLE:
-            who, by, mark = escape(ruling.author), "", ""
+            who, by, mark = ruling.author, "", Text()
         all_of = "all" if 1 < len(journals) == len(kept) else ", ".join(kept)
-        table.add_row(
-            str(index), f"{line.tick / rate:.2f} s", who, escape(ruling.action), by, mark, escape(ruling.why), all_of
-        )
+        table.add_row(str(index), f"{line.tick / rate:.2f} s", who, ruling.action, by, mark, ruling.why, all_of)
     return table
 
 

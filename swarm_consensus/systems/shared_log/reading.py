@@ -11,7 +11,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import msgspec
-from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement import semaphore, trigger
@@ -185,13 +184,13 @@ def robots_table(log: SharedLog) -> Table:
     """Return one row per robot, with its role, term, last index and the identity of its log."""
     shown = Table("robot", "", "term", "entries", "snapshot up to", "log")
     if log.rosters:
-        shown.caption = escape(f"members: {', '.join(log.names)}")
+        shown.caption = f"members: {', '.join(log.names)}"
     voters = log.voters
     for robot, saved in (*log.saved.items(), *log.foreign.items()):
         role = "has another log" if robot in log.foreign else "votes" if robot in voters else "learns"
         first, identity = saved.snapshot.index, identity_text(identity_of(saved)) or "no identity"
         last = first + len(saved.entries)
-        shown.add_row(escape(robot), role, str(saved.vote.term), str(last), str(first or "none"), identity)
+        shown.add_row(robot, role, str(saved.vote.term), str(last), str(first or "none"), identity)
     return shown
 
 
@@ -217,8 +216,8 @@ def entries_table(log: SharedLog, robot: str | None = None) -> Table:
                 shown.add_row(
                     str(index),
                     str(entry.term),
-                    escape(describe(entry, log.roster_at(index), log.rate, log.layout)),
-                    escape(held),
+                    describe(entry, log.roster_at(index), log.rate, log.layout),
+                    held,
                 )
     return shown
 
