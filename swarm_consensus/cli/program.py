@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import gc
 import importlib.util
+import io
 import json
 import os
 import sys
@@ -53,6 +54,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     Returns the exit status: 0 all expectations met, 1 one failed, 2 bad input, 130 interrupted, 141 broken pipe.
     """
     gc.set_threshold(_OBJECTS)
+    if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.errors == "strict":
+        sys.stdout.reconfigure(errors="backslashreplace")  # as stderr, for text that the terminal's encoding lacks
     parser = build_parser(sys.argv[1:] if arguments is None else arguments)
     args = parser.parse_args(arguments)
     command: Callable[[argparse.Namespace], int] = args.command
@@ -208,7 +211,8 @@ def _add_graph(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Report the spectrum, averaging weights and robustness of a graph, or of a world's initial links."
     )
-    parser.add_argument("graph", metavar="FILE|WORLD", help="edge list (one 'a b [weight]' per line), or a world")
+    parser.add_argument("graph", metavar="FILE|WORLD", help="edge list, matrix or file of NetworkX; or a world")
+    parser.add_argument("--encoding", default="", metavar="NAME", help="of FILE, such as cp1250 (default: UTF-8)")
     parser.add_argument("--draw", metavar="FILE", help="plot the graph to a .svg, .png or .pdf file")
     parser.add_argument(
         "--tolerance",
@@ -433,12 +437,14 @@ def _schema(_: argparse.Namespace) -> int:
 
 
 def _graph(args: argparse.Namespace) -> int:
+    from swarm_consensus.cli.graph_source import read_graph  # noqa: PLC0415
+
+    graph = read_graph(args.graph, args.seed, args.encoding)  # a bad file is refused before the slow imports
     from swarm_consensus.cli.graph_report import report  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
     draw = None if args.draw is None else Path(args.draw)
-    console = terminal(markup=False, emoji=False)  # node names may look like rich markup
-    report(args.graph, console, seed=args.seed, tolerance=args.tolerance, draw=draw)
+    report(graph, args.graph, terminal(), tolerance=args.tolerance, draw=draw)
     return SUCCESS
 
 

@@ -1,4 +1,4 @@
-"""`swarm graph`: reading edge lists and worlds, the tables and the plot, and errors for bad input."""
+"""`swarm graph`: reading worlds, the tables and the plot, and errors for bad input."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.cli import main
-from swarm_consensus.cli.graph_report import parse_edges, read_graph
-from swarm_consensus.errors import InputError
+from swarm_consensus.cli.graph_source import read_graph
 
 TRAP = "\n".join(
     ["# two K4 and a matching"]
@@ -22,41 +21,6 @@ def trap(tmp_path: Path) -> Path:
     path = tmp_path / "trap.csv"
     path.write_text(TRAP)
     return path
-
-
-def test_numbers_are_in_order_and_names_as_they_come() -> None:
-    assert parse_edges("10 9\n9 -1", "x")[0] == ("-1", "9", "10")
-    assert parse_edges("b a\na 7", "x")[0] == ("b", "a", "7")
-
-
-def test_blanks_commas_quotes_and_comments() -> None:
-    names, weights = parse_edges('a b  # first\n\n# none\n"b","c","2.5"\nalone\n', "x")
-    assert names == ("a", "b", "c", "alone")
-    assert weights == {("a", "b"): 1.0, ("b", "c"): 2.5}
-
-
-@pytest.mark.parametrize(
-    ("text", "words"),
-    [
-        ("", "has 0 nodes"),
-        ("a a", r"links 'a' to itself \(line 1\)"),
-        ("a b\nb a", r"a second time; links are undirected \(line 2\)"),
-        ("a b x", "weight is 'x', must be a number"),
-        ("a b -1", "must be positive"),
-        ("a b nan", "must be positive and finite"),
-        ("a b 1 2", "has 4 fields"),
-        ("\n".join(f"{i}" for i in range(2001)), "has 2001 nodes"),
-    ],
-)
-def test_invalid_edge_list_is_rejected(text: str, words: str) -> None:
-    with pytest.raises(InputError, match=words):
-        parse_edges(text, "x.txt")
-
-
-def test_all_invalid_lines_are_reported_at_once() -> None:
-    with pytest.raises(InputError) as caught:
-        parse_edges("a a\nb c\nb c zero", "x")
-    assert len(caught.value.problems) == 2
 
 
 def test_the_graph_of_a_world_is_that_of_its_start() -> None:
