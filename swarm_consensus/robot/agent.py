@@ -121,6 +121,7 @@ class Agent:
         admission.observe(robot.neighbours, sortie, robot.systems, tick)
         shield.supervise(admission.started and admission.out, admission.hold)
         robot.guidance.observe(now, admission.started)
+        sortie.faults.note_pose(tracking.off if tracking.monitor.waits else None, tracking.monitor.has_given_up)
         sortie.observe(now, admission.unfit, robot.radio.stop(shield.cut_off), admission.unacknowledged())
         robot.excursions.observe(now)
         robot.guidance.look_out()

@@ -17,7 +17,8 @@ def first_stop(robot: Parts) -> ActiveStop | None:
     for check, idle in TABLE:
         hold = check(robot)
         if hold is not None:
-            regains = check is _stalled or (check is _off_setpoint and robot.tracking.regains)
+            is_stalled_rover = check is _stalled and robot.config.vehicle.dims == 2
+            regains = is_stalled_rover or (check is _off_setpoint and robot.tracking.regains)
             is_admitted = robot.shield.admitted and robot.shield.base_case.hold is None
             hold = robot.radio.explained(hold)
             is_idle = idle or not is_admitted or (robot.orders.acting is not None and robot.config.vehicle.dims == 2)
@@ -131,7 +132,7 @@ def _system(robot: Parts) -> Hold | None:
 
 
 def _stalled(robot: Parts) -> Hold | None:
-    return STALLED if robot.tracking.stall.pauses else None
+    return STALLED if robot.tracking.monitor.pauses else None
 
 
 def _of_system(robot: Parts, binding: bool) -> Hold | None:

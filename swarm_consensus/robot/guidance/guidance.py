@@ -297,7 +297,7 @@ class MotionGuidance:
             velocity = body.towards(shield.setpoint)
         if (ground := shield.filter.ground) is not None:
             velocity = over_ground(ground, self._config.vehicle, self._neighbours.here, velocity, self._speed)
-        if tracking.stall.blocked:
+        if tracking.monitor.is_blocked:
             velocity = shortened(velocity[0], velocity[1], velocity[2], tracking.speed)
         before = tracking.velocity
         before = before if perception.people is None else perception.people.resumed(before, velocity)
@@ -347,8 +347,6 @@ class MotionGuidance:
         if preferred is None:
             return decision
         self.progress.update(preferred, step.start, decision.active, self._intents.winner, self._body_limit())
-        if preferred.arrived:
-            tracking.stall.blocked = False
         override, pose = self.arbiter.override, tracking.pose
         if (
             pose is not None
@@ -357,7 +355,7 @@ class MotionGuidance:
             and self._tracking.body.traits.flies
         ):
             tracking.gaze.face(override.heading, pose.heading)  # also during an announced stop
-        if tracking.stall.blocked:
+        if tracking.monitor.is_blocked and not preferred.arrived:
             decision.is_moving = False
             decision.cause = STALLED
         elif self.giving_way.cause is not None:

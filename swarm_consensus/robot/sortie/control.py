@@ -381,7 +381,8 @@ class SortieControl:
             landing.advance(context, inputs, cut_off, self.awaits_territory, self._endurance.must_land)
             self.is_forced = landing.is_forced
             inputs.arrived = not landing.returns
-            inputs.released = landing.gives_up or landing.phase is LandingPhase.DOWN
+            is_blind = self.faults.has_lost_pose and not self._config.stacked  # else another drone may be below
+            inputs.released = landing.gives_up or is_blind or landing.phase is LandingPhase.DOWN
 
     def _begin_landing(self, context: TickContext) -> Landing:
         descent, active_orders, (x, y, z) = self.life.descent, self._active_orders, context.here.numbers

@@ -28,6 +28,8 @@ class FaultTimers:
         self._no_charge_ticks = -1  # since the last state of charge; -1: there has been none
         self.cut_off_ticks = 0
         self.disk_fault: Hold | None = None
+        self._pose_fault: Hold | None = None
+        self.has_lost_pose = False  # it does not follow the commands, so the drone cannot steer its landing
         self.expects_battery_change = False  # at the last contact, its quorum depended on drones on the ground
         self.awaits_grounded = False  # it is cut off, and hovers during their battery change
 
@@ -35,6 +37,11 @@ class FaultTimers:
         """Decide whether a drone waits for those on the ground. In stacked flight, the lower drone must land first."""
         may_hover = has_charge and self._config.battery_reserve is not None and not self._config.stacked
         self.awaits_grounded = is_cut_off and self.expects_battery_change and may_hover
+
+    def note_pose(self, fault: Hold | None, is_lost: bool) -> None:
+        """Take why the pose cannot be believed, or None, and whether it is lost until a person has checked it."""
+        self._pose_fault = fault
+        self.has_lost_pose = is_lost
 
     def note_charge(self, is_known: bool) -> None:
         """Time the silence of a battery on whose charge the drone relies."""
@@ -65,11 +72,14 @@ class FaultTimers:
     @property
     def grounding(self) -> Hold | None:
         """The fault for which a drone must not take off, or None."""
-        return self._errors.hold or self.disk_fault
+        return self._errors.hold or self.disk_fault or self._pose_fault
 
     @property
     def expired(self) -> Hold | None:
         """The fault for which a drone must land, or None."""
+        return self._pose_fault if self.has_lost_pose else self._timed_out()
+
+    def _timed_out(self) -> Hold | None:
         if self._disk_fault_ticks >= self._config.land_after:
             return Hold(Reason.DISK, "its disk has failed")
         if self._error_ticks >= self._config.land_after:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
 from typing import Final
 
 import numpy as np
@@ -18,22 +17,20 @@ from swarm_consensus.robot.tracking.following import (
     followed_velocity,
     rest_point_of,
 )
-from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, carried_off, first_reference, responds_late
+from swarm_consensus.robot.tracking.odometry_checks import ASTRAY, Off, first_reference, responds_late
+from swarm_consensus.robot.tracking.pose_monitor import PoseMonitor
 from swarm_consensus.robot.tracking.reported_error import ReportedError
 from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
-from swarm_consensus.robot.tracking.scan_match import ScanMatch
 from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.obstacles import Enclosure
-from swarm_consensus.safety.sensing.scan import Scan
 from swarm_consensus.safety.shield import STILL, Shield
 from swarm_consensus.safety.terrain import ground_at
-from swarm_consensus.safety.tracking_monitor import GRAIN, TrackingMonitor, farthest, max_extra_error
+from swarm_consensus.safety.tracking_monitor import GRAIN, TrackingMonitor, max_extra_error
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import LIFT
-from swarm_consensus.utilities.arrays import Vector, norm, spatial
+from swarm_consensus.utilities.arrays import Vector, spatial
 
 _KEPT: Final = 0.5  # fraction of the tracking error bound; a body farther from its column moves the column
-_PLAUSIBLE: Final = 1.5  # largest correction by a localiser, as a multiple of `farthest`
 _STUCK_S: Final = 0.3  # s without progress of the setpoint, after which the vehicle moves instead
 _PROGRESS: Final = 0.25  # share of the speed limit below which the setpoint makes no progress
 _TURN: Final = 0.6  # rad; AMCL's default is an update every 0.2 rad
@@ -114,46 +111,6 @@ class JumpRecovery:
         return self._turn_rate if self.looks and self._far > _STUCK_S else 0.0
 
 
-class JumpCheck:
-    """Keeps a robot from believing a jump of its odometry by metres, until something confirms the new position.
-
-    A localiser corrects by decimetres. A larger jump may as well be a base that has restarted at its origin. The robot
-    stops and its setpoint stays, until its scan agrees with the map, a person orders it to move, or the pose returns.
-    """
-
-    def __init__(self, config: AgentConfig) -> None:
-        self._config = config
-        self._match = ScanMatch(config) if config.vehicle.scanners else None
-        self._farthest = farthest(config.vehicle.reach)
-        self._plausible: float = max(_PLAUSIBLE * self._farthest, 2.0 * config.vehicle.uncertainty)  # m
-        self._last: Vector = (math.nan, math.nan, math.nan)  # m, the last position
-        self._since: int | None = None  # tick of the jump, until the vehicle is near its setpoint again
-        self.waits = False  # for a confirmation
-
-    def update(self, tick: int, position: Vector, away: float, scans: Sequence[Scan], resumed: int) -> Off | None:
-        """Return why a vehicle that is `away` m from its segment must stop, or None.
-
-        `scans` are the newest usable ones. `resumed` is the tick at which the last order to move took effect.
-        """
-        (x, y, z), (u, v, w), self._last = position, self._last, position
-        if away <= self._farthest:
-            self._since = None
-            self.waits = False
-        elif away > self._plausible and norm(x - u, y - v, z - w) > self._farthest:
-            self._since = tick
-            self.waits = True
-        since, match = self._since, self._match
-        if since is None:
-            return None if away <= self._farthest else carried_off(away, self._config)
-        self.waits = self.waits and resumed <= since
-        for scan in scans:
-            if self.waits and match is not None and scan.time >= since * self._config.period:
-                self.waits = not match.confirms(scan)
-        if self.waits:
-            return Off(f"odometry jumped by {away:.1f} m: correct its localisation, or order resume if it is right")
-        return Off(f"odometry jumped by {away:.1f} m: stopped until the setpoint is back at the vehicle", regains=True)
-
-
 class VehicleControl:
     """Who controls the vehicle in this tick, by the life cycle."""
 
@@ -177,7 +134,7 @@ class Body:
         self._shield = shield
         self.traits = Traits(config.vehicle)
         self._stray = TrackingMonitor(config)
-        self._jump = JumpCheck(config)
+        self.monitor = PoseMonitor(config, shield)
         self.recovery = JumpRecovery(config)
         self.response = ResponseMonitor(config)
         self.reported = ReportedError(config, shield)
@@ -204,7 +161,7 @@ class Body:
     @property
     def extra_error(self) -> float:
         """Extra tracking error that the other robots must allow for, m."""
-        return self._stray.advertised
+        return max(self._stray.advertised, self.monitor.unseen)
 
     def begin(self, pose: VehiclePose, drift: Vector | None = None) -> None:
         """Put the tail at the body, and the setpoint at its stopping point. `drift` is as in `Shield.reset`."""
@@ -232,12 +189,15 @@ class Body:
         if pose is not None:
             self.rest_point = rest_point_of(self.traits, pose)
             self.reported.update(pose.odometry.deviation, resumed)
+        if started:
+            self._check_pose(tick, pose, control, resumed)
         if column is not None:
-            self._occupy(pose, control.top, column)
+            self._occupy(None if self.monitor.waits else pose, control.top, column)
+            self.off = self.monitor.off(0.0) if self.monitor.waits else None
         else:
             self._obeyed += not self.away
             if pose is not None:
-                self._follow(tick, pose, control, resumed)
+                self._follow(pose, control)
             elif self.away:  # nothing is known of its motion
                 self._shield.reset(self._shield.setpoint, self._shield.tail, STILL)
         claim = self.recovery.claim
@@ -250,9 +210,29 @@ class Body:
         peers.widen(margin if self.recovery.active else self.extra_error)  # the setpoint may enter a jump's margin
         self._shield.filter.widen(margin, horizontal, control.vertical)
 
+    def _check_pose(self, tick: int, pose: VehiclePose | None, control: VehicleControl, resumed: int) -> None:
+        monitor, head = self.monitor, self._shield.setpoint
+        is_free = control.column is None and not self.away  # no autopilot or pilot steers it
+        away = 0.0
+        if pose is not None and control.column is not None:
+            away = self._off_segment(pose.position, head, True)
+        elif pose is not None and is_free:
+            away = self._off_segment(pose.position, head, self._is_grounded(pose.position, control))
+        monitor.resume(resumed)
+        monitor.jumps.update(tick, pose, away, is_free)
+        if is_free and not (control.carried or self.response.delay or monitor.jumps.doubt):
+            monitor.compare(tick, pose, pose is not None and pose.position[2] < control.floor)
+        else:
+            monitor.suspend(tick)
+
+    def _is_grounded(self, position: Vector, control: VehicleControl) -> bool:
+        """Return whether a multirotor may stand on the ground, from where it takes off as at its start."""
+        x, y, _ = self._shield.setpoint
+        return position[2] < control.floor and position[2] >= ground_at(self._config.terrain, x, y) - ASTRAY
+
     def _occupy(self, pose: VehiclePose | None, top: float, state: LifeState) -> None:
         """Request the column of a take-off or landing, whose upper end is at least `top` above the ground, m."""
-        model, setpoint, self.off = self._config.vehicle, self._shield.setpoint, None
+        model, setpoint = self._config.vehicle, self._shield.setpoint
         column = self._column or (setpoint[0], setpoint[1])
         z = -math.inf
         if pose is not None:
@@ -266,7 +246,7 @@ class Body:
         ground = rest if abs(ground - rest) < LIFT else ground
         self._shield.occupy(column[0], column[1], ground, max(below + top, z), state is LifeState.TAKING_OFF)
 
-    def _follow(self, tick: int, pose: VehiclePose, control: VehicleControl, resumed: int) -> None:
+    def _follow(self, pose: VehiclePose, control: VehicleControl) -> None:
         """Measure the tracking error, or move the segment with a vehicle that is not under control."""
         column, self._column, z = self._column, None, pose.position[2]
         if self.away:
@@ -278,22 +258,23 @@ class Body:
             self._shield.leave_column(z)
         head, low = self._shield.setpoint, z < control.floor  # a multirotor on the ground takes off as at its start
         off = self._off_segment(pose.position, head, low)
-        is_buried = low and z < ground_at(self._config.terrain, head[0], head[1]) - ASTRAY
+        is_buried = low and not self._is_grounded(pose.position, control)
         away_by = self._off_segment(pose.position, head, False) if is_buried else off
         if self._shield.base_case.hold is not None and off > self.traits.tracking + self.traits.lookahead:
             self.begin(pose)  # it gets no command, so somebody has moved it
             head, off, away_by = self._shield.setpoint, 0.0, 0.0
+            self.monitor.jumps.accept()
         before = self.off
-        self.off = self._jump.update(tick, pose.position, away_by, self._shield.filter.perception.newest, resumed)
+        self.off = self.monitor.off(away_by)
         if control.carried:
             return
         self._stray.update(off, self.recovery.active)
         if self._stray.jumped and not self.off:
             text = f"odometry jumped by {self._stray.jumped:.2f} m: stopped until the setpoint is back at the vehicle"
             self.off = Off(text, regains=True)
-        if self._jump.waits or self.response.delay:  # the vehicle must not drive back to its setpoint
+        if self.monitor.waits or self.response.delay:  # the vehicle must not drive back to its setpoint
             self.recovery.update(False, 0.0)
-            if self.response.delay and not self._jump.waits:
+            if self.response.delay and not self.monitor.waits:
                 self.off = responds_late(self.response.delay, self.traits.flies)
         elif not self.traits.flies:
             self.recovery.update(

@@ -22,6 +22,7 @@ import numpy as np
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.unanswered import lagged
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector, norm, spatial
 
@@ -103,9 +104,7 @@ class ResponseMonitor:
             self._measured = _Changes()
             self._fits = 0
             return
-        (u, v, w), (x, y, z) = self._model, self._asked
-        share = self._period / (self._period + self._lag + norm(x - u, y - v, z - w) / self._braking)
-        self._model = (u + share * (x - u), v + share * (y - v), w + share * (z - w))
+        self._model = lagged(self._model, self._asked, self._lag, self._braking, self._period)
         self._predicted.add(self._model, self._window)
         if self._flies:
             self._alternative.advance(self._asked, self._period, self._window)

@@ -22,7 +22,8 @@ from swarm_consensus.robot.tracking.following import (
     tracking_command,
 )
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, UNUSED, twist_fault, usable
-from swarm_consensus.robot.tracking.stall_monitor import GENTLE, StallMonitor
+from swarm_consensus.robot.tracking.pose_jumps import wrapped
+from swarm_consensus.robot.tracking.pose_monitor import GENTLE
 from swarm_consensus.safety.constraints import FilterResult
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
@@ -33,7 +34,7 @@ from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.utilities.arrays import Vector, dot, norm, spatial
 
-STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
+STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded, or its pose is frozen")
 _BLOCKED: Final = 0.4  # share of the requested velocity below which the robot turns to look
 _HOLDING: Final = 0.05  # m/s or rad/s, up to which a command only holds the pose
 _FACES: Final = 0.25  # rad
@@ -145,18 +146,18 @@ class Gaze:
         facing, rows = heading + self._mount, [row for row in result.rows if row.limit is UNSEEN]
         if not rows or dot(requested, (result.x, result.y, result.z)) >= _BLOCKED * dot(requested, requested):
             self._target = None
-        elif self._target is None or abs(_wrapped(self._target - facing)) < _FACES:
+        elif self._target is None or abs(wrapped(self._target - facing)) < _FACES:
             directions = [math.atan2(row.y, row.x) for row in rows]
-            self._target = max(directions, key=lambda direction: abs(_wrapped(direction - facing)))
+            self._target = max(directions, key=lambda direction: abs(wrapped(direction - facing)))
         target = self._target
         if target is None and self._faces_course and norm(result.x, result.y) > _MOVES:
             target = math.atan2(result.y, result.x)
         if target is not None:
-            self._turn = min(max(self._gain * _wrapped(target - facing), -self._rate), self._rate)
+            self._turn = min(max(self._gain * wrapped(target - facing), -self._rate), self._rate)
 
     def glance(self, direction: float, heading: float) -> bool:
         """Turn a robot at rest until a direction, rad, is well inside its field of view; return whether it is."""
-        off = _wrapped(direction - heading - self._mount)
+        off = wrapped(direction - heading - self._mount)
         self._target = None
         self._turn = min(max(self._gain * off, -self._rate), self._rate)
         return abs(off) < self._inside
@@ -164,16 +165,12 @@ class Gaze:
     def face(self, direction: float, heading: float) -> None:
         """Turn a multirotor towards a direction, rad, unless `update` has chosen a turn for its scanner."""
         if self._turn is None:
-            self._turn = min(max(self._gain * _wrapped(direction - heading), -self._fastest), self._fastest)
+            self._turn = min(max(self._gain * wrapped(direction - heading), -self._fastest), self._fastest)
 
     def turned(self, command: VelocityCommand) -> VelocityCommand:
         """Return the command with the yaw rate of this tick's `update`, if that has chosen one."""
         turn, self._turn = self._turn, None
         return command if turn is None else VelocityCommand(command.linear, turn)
-
-
-def _wrapped(angle: float) -> float:
-    return (angle + math.pi) % math.tau - math.pi
 
 
 class VehicleTracking(SetpointFollower):
@@ -197,7 +194,7 @@ class VehicleTracking(SetpointFollower):
         self._period: float = config.period
         self._speed: float = config.roster[config.index].speed
         self.body = Body(config, shield)
-        self.stall = StallMonitor(config)
+        self.monitor = self.body.monitor
         self.gaze = Gaze(config.vehicle, config.period)
         self._twist = TwistCheck(config)
         self._coasting = Coasting(self.body.traits, config.period)
@@ -234,8 +231,6 @@ class VehicleTracking(SetpointFollower):
         """Tell the shield where the vehicle is, whether it is under control, and what its scanners show."""
         body, shield, pose = self.body, self._shield, self.pose
         body.check(given.tick, pose, control, started, resumed)
-        if not body.traits.flies:
-            self.stall.update(None if body.away else pose)
         shield.observe(given.tick, None if pose is None else pose.position)
         off = None if body.off is None else RobotPlace(*body.rest_point)
         if self._perception.has_scanners:
@@ -259,7 +254,9 @@ class VehicleTracking(SetpointFollower):
     def off(self) -> Hold | None:
         """Why the vehicle stands away from its setpoint; None while it is near enough to track it."""
         off = self.body.off
-        return None if off is None else STALLED if self.stall.blocked else Hold(Reason.TRACKING_ERROR, off.text)
+        if off is None:
+            return None
+        return STALLED if self.monitor.is_blocked and not self.monitor.waits else Hold(Reason.TRACKING_ERROR, off.text)
 
     @property
     def regains(self) -> bool:
@@ -269,7 +266,7 @@ class VehicleTracking(SetpointFollower):
     @property
     def speed(self) -> float:
         """The speed limit, which is lower in a zone and for a stalled vehicle, m/s."""
-        return min(GENTLE * self._speed, self._shield.speed) if self.stall.blocked else self._shield.speed
+        return min(GENTLE * self._speed, self._shield.speed) if self.monitor.is_blocked else self._shield.speed
 
     def admitted(self, setpoint: Vector, velocity: Vector) -> float:
         body, pose = self.body, self.pose
@@ -304,9 +301,8 @@ class VehicleTracking(SetpointFollower):
             sensed.glance = None if self.gaze.glance(sensed.glance, pose.heading) else sensed.glance
         turned = self.gaze.turned(command)
         self.blocker = None
-        command = command if command is STOP else self._allowed(turned)
-        if not self.body.traits.flies:
-            self.stall.command(command)
+        command = command if command is STOP else self._allowed(self.monitor.limited(turned))
+        self.monitor.command(command)
         self.body.response.command(command)
         self._coasting.update(command, 0.0 if pose is None else pose.heading)
         return command
@@ -332,7 +328,7 @@ class VehicleTracking(SetpointFollower):
         self, pose: VehiclePose, step: ShieldStep, stop: ActiveStop | None, decision: TickDecision
     ) -> VelocityCommand:
         body, shield, regains = self.body, self._shield, stop is not None and stop.regains
-        if not regains and (self.stall.pauses or (body.off is not None and not decision.is_moving)):
+        if not regains and (self.monitor.pauses or (body.off is not None and not decision.is_moving)):
             return STOP
         self._has_set_out = self._has_set_out or step.velocity != STILL
         if stop is not None and stop.hold is ALONE and body.traits.lookahead and not self._has_set_out:
@@ -383,7 +379,7 @@ class VehicleTracking(SetpointFollower):
         body, recovery, perception = self.body, self.body.recovery, self._perception
         if body.response.delay:
             return body.response.probe
-        if not recovery.active or self.stall.pauses or (recovery.returns and perception.fault is not None):
+        if not recovery.active or self.monitor.pauses or (recovery.returns and perception.fault is not None):
             return STOP
         if not recovery.returns:
             return VelocityCommand(STOP.linear, recovery.yaw_rate)

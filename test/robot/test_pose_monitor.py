@@ -10,7 +10,7 @@ from robot.recovery_rig import RATE, Rig, world
 
 from swarm_consensus.robot.messages import Odometry, VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.robot.tracking.stall_monitor import GENTLE, PAUSE_S, StallMonitor
+from swarm_consensus.robot.tracking.pose_monitor import GENTLE, PAUSE_S
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.vehicle import RESERVE
 

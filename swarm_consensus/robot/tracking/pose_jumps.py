@@ -1,0 +1,126 @@
+"""Steps of the pose that the vehicle cannot have made, and that no localiser's correction explains."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.robot.tracking.scan_match import ScanMatch
+from swarm_consensus.safety.shield import Shield
+from swarm_consensus.safety.trail import off_by
+from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.utilities.arrays import Vector, norm
+
+_TURN: Final = 0.25 * math.pi  # rad; the tracking controller steers a smaller error of the heading out
+
+
+def wrapped(angle: float) -> float:
+    """Return the same direction as an angle from -pi to pi, rad."""
+    return (angle + math.pi) % math.tau - math.pi
+
+
+class PoseJumps:
+    """Doubts a pose after a jump, until it returns, a scan agrees with the map, or `confirm` is called.
+
+    A jump of the position is doubted if it could lead to another robot's pose, if it ends inside another robot, or if
+    it ends exactly at the origin, which a restarted base and a motion-capture system that has lost the body report.
+
+    Attributes
+    ----------
+    doubt
+        What has happened, while the pose is in doubt; else ''.
+    has_jumped
+        The position has made such a jump, and the vehicle has not been near its setpoint since.
+    """
+
+    def __init__(self, config: AgentConfig, shield: Shield) -> None:
+        vehicle = config.vehicle
+        self._config = config
+        self._shield = shield
+        self._match = ScanMatch(config) if vehicle.scanners else None
+        self._period: float = config.period
+        self._reach: float = vehicle.reach
+        self._yaw_rate: float = vehicle.yaw_rate
+        self._farthest: float = max(2.0 * (vehicle.radius + vehicle.reach), 2.0 * vehicle.uncertainty)  # m
+        self._decay: float = math.exp(-config.period / (vehicle.lag + vehicle.silence + DEADMAN_S))  # per tick
+        self._last: VehiclePose | None = None
+        self._tick = 0
+        self._turning = 0.0  # rad/s, bound on the yaw rate by the recent commands
+        self._could_turn = 0.0  # rad, since the last change of the heading
+        self._turned = 0.0  # rad, sum of the jumps of the heading that are in doubt
+        self._moved = ""  # the jump of the position that is in doubt
+        self.since = 0  # tick of the last jump
+        self.has_jumped = False
+
+    @property
+    def doubt(self) -> str:
+        return self._moved or (f"its heading jumped by {abs(self._turned):.1f} rad" if self._turned else "")
+
+    def confirm(self) -> None:
+        """Believe the present pose."""
+        self._moved = ""
+        self._turned = 0.0
+
+    def accept(self) -> None:
+        """Forget a jump of the position, because the setpoint was put at the vehicle."""
+        self._moved = ""
+        self.has_jumped = False
+
+    def note_turn(self, yaw_rate: float) -> None:
+        """Note this tick's command, rad/s."""
+        self._turning = max(abs(yaw_rate), self._decay * self._turning)
+
+    def update(self, tick: int, pose: VehiclePose | None, away: float, follows: bool) -> None:
+        """Check a pose that is `away` m from where the vehicle should be. If it `follows` commands, so is its size."""
+        turning = self._turning if follows else self._yaw_rate
+        self._could_turn += RESERVE * turning * max(tick - self._tick, 1) * self._period
+        self._tick = tick
+        last = self._last
+        if pose is None:
+            return
+        self._last = pose
+        if last is not None:
+            self._check_heading(wrapped(pose.heading - last.heading), follows)
+            self._check_position(pose.position, last.position, away, follows)
+        if self._match is not None and (self._moved or self._turned):
+            for scan in self._shield.filter.perception.newest:
+                if scan.time >= self.since * self._period and self._match.confirms(scan):
+                    self.confirm()
+
+    def _check_heading(self, turned: float, follows: bool) -> None:
+        if abs(turned) > _TURN + self._could_turn:
+            total = wrapped(self._turned + turned)
+            self._turned = total if abs(total) > _TURN else 0.0
+            self.since = self._tick
+        if turned or not follows:  # a frozen heading catches up with all turns at once
+            self._could_turn = 0.0
+
+    def _check_position(self, position: Vector, last: Vector, away: float, follows: bool) -> None:
+        step = norm(position[0] - last[0], position[1] - last[1], position[2] - last[2])
+        if away > self._reach and step > self._reach:
+            place = self._impossible(position)
+            if place or (follows and min(step, away + self._reach) > self._farthest):
+                self._moved = f"odometry jumped by {step:.1f} m{place}"
+                self.since = self._tick
+                self.has_jumped = True
+                return
+        if self.has_jumped and away <= 0.5 * self._farthest and not (self._moved and self._impossible(position)):
+            self._moved = ""
+            self.has_jumped = False
+
+    def _impossible(self, position: Vector) -> str:
+        """Return where a position is, if the vehicle cannot have jumped there; else ''."""
+        x, y, z = position
+        if x == 0.0 and y == 0.0:
+            return " to the origin"
+        config, peers = self._config, self._shield.peers
+        for robot in peers.placed:
+            other, peer = peers.places.span(robot).other, config.roster[robot]
+            level = z if config.vehicle.dims == 3 or peer.flies else other.z  # a rover's altitude is not used
+            apart = off_by((x, y, level), (other.u, other.v, other.w), (other.x, other.y, other.z))
+            if apart < config.vehicle.inner_radius + peer.radius and robot not in peers.lost:
+                return f" to where {peer.name} is"
+        return ""

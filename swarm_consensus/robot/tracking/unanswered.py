@@ -1,0 +1,83 @@
+"""The displacement that a vehicle was commanded, and that its pose has not shown."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.utilities.arrays import Vector, dot, norm
+
+FOLLOWS: Final = 0.25  # least share of the commanded motion that a vehicle must make
+CERTAIN: Final = 2.0  # weight of a command while the pose repeats exactly, or moves against it; noise does neither
+_NONE: Final[Vector] = (0.0, 0.0, 0.0)
+
+
+def lagged(velocity: Vector, command: Vector, lag: float, braking: float, period: float) -> Vector:
+    """Return a vehicle's velocity after one period of a command, m/s, by its lag, s, and its braking, m/s^2."""
+    (u, v, w), (x, y, z) = velocity, command
+    share = period / (period + lag + norm(x - u, y - v, z - w) / braking)
+    return u + share * (x - u), v + share * (y - v), w + share * (z - w)
+
+
+class UnansweredDistance:
+    """Adds up the commands of a multirotor, or those of one axis of a rover, and subtracts the response.
+
+    Only the part of a command counts that the vehicle model has had time to execute. The pose passes a dead zone as
+    wide as the tracking error bound, so noise is no response. A rover must move the way that it was commanded. Any
+    motion of a multirotor counts, because wind may carry it against its commands.
+
+    Attributes
+    ----------
+    response
+        The last step of the pose beyond the dead zone, m; negative if a rover has moved against its commands.
+    """
+
+    def __init__(self, vehicle: VehicleModel, period: float) -> None:
+        self._period = period
+        self._lag: float = vehicle.lag
+        self._braking: float = vehicle.braking
+        self._flies: bool = vehicle.dims == 3
+        self._zone: float = 0.5 * vehicle.tracking  # m, radius of the dead zone
+        self._model = _NONE  # m/s, the predicted velocity
+        self._slack = _NONE  # m, from the middle of the dead zone to the pose
+        self._owed = _NONE  # m
+        self.response = 0.0
+
+    @property
+    def distance(self) -> float:
+        """The length of the unanswered displacement, m, with the weights of its parts."""
+        return norm(self._owed[0], self._owed[1], self._owed[2])
+
+    def forgive(self) -> None:
+        """Begin again from zero, with the pose in the middle of the dead zone."""
+        self._owed = _NONE
+        self._slack = _NONE
+
+    def add(self, command: Vector, step: Vector, weight: float) -> None:
+        """Add one period's command, m/s, with a weight, and the step that the pose has made in that period, m."""
+        self._model = lagged(self._model, command, self._lag, self._braking, self._period)
+        due = command if dot(command, command) < dot(self._model, self._model) else self._model
+        moved = self._beyond_noise(step)
+        if not self._flies and dot(moved, due) < 0.0:
+            weight = CERTAIN
+        time = weight * self._period if dot(command, self._model) > 0.0 else 0.0
+        x = self._owed[0] + time * due[0]
+        y = self._owed[1] + time * due[1]
+        z = self._owed[2] + time * due[2]
+        owed = norm(x, y, z)
+        if owed == 0.0:
+            self._owed = _NONE
+            self.response = 0.0
+            return
+        self.response = norm(moved[0], moved[1], moved[2]) if self._flies else dot(moved, (x, y, z)) / owed
+        left = max(1.0 - max(self.response, 0.0) / (FOLLOWS * owed), 0.0)
+        self._owed = (left * x, left * y, left * z)
+
+    def _beyond_noise(self, step: Vector) -> Vector:
+        """Return how far a step of the pose drags the dead zone along, m."""
+        x = self._slack[0] + step[0]
+        y = self._slack[1] + step[1]
+        z = self._slack[2] + step[2]
+        kept = self._zone / max(norm(x, y, z), self._zone)
+        self._slack = (kept * x, kept * y, kept * z)
+        return (1.0 - kept) * x, (1.0 - kept) * y, (1.0 - kept) * z
