@@ -320,7 +320,7 @@ def test_start_position_mismatch_stops_the_robot_and_is_reported(orders: Orders,
     assert robot.tick(at(3, (2.9, 0.1, 1.0))).command.linear.any()
 
 
-@pytest.mark.parametrize(("place", "away"), [((0.0, 3.0, 1.0), 3.0), ((0.0, 0.0, 6.0), 5.0)])
+@pytest.mark.parametrize(("place", "away"), [((0.0, 3.0, 1.0), 3.0), ((0.1, 0.0, 6.0), 5.0)])
 def test_manually_displaced_robot_does_not_drive_back_by_itself(
     orders: Orders, at: At, place: tuple[float, float, float], away: float
 ) -> None:

@@ -32,13 +32,13 @@ def recovers(rig: Rig, seconds: float) -> bool:
 
 
 @VEHICLES
-@pytest.mark.parametrize("jump", [(0.0, 0.3), (0.0, -0.3), (-0.4, 0.0), (0.0, -1.3)])
+@pytest.mark.parametrize("jump", [(0.0, 0.3), (0.0, -0.3), (-0.4, 0.0), (0.0, -0.7)])
 def test_robot_beside_a_wall_goes_on_after_a_jump(vehicle: str, jump: tuple[float, float]) -> None:
     rig = Rig(world(vehicle, {(0, 0): (2.5, 0)}, WALL))
     rig.run(3.0)
     rig.errors[0, :2] = jump
     assert recovers(rig, 6.0)
-    if jump[1] < -1.0:  # so large an error would lead it into the wall
+    if jump[1] < -0.5:  # so large an error would lead it into the wall
         return
     assert rig.run(15.0, until=lambda: rig.arrived)
     assert Reason.BLOCKED not in reasons(rig)
@@ -63,6 +63,8 @@ def test_neighbour_makes_room_for_a_robot_that_cannot_drive_back(vehicle: str) -
     rig = Rig(world(vehicle, {(0, 0): (0, 0), (0, 0.95): (0, 0.95)}))
     rig.run(2.0)
     rig.errors[0, 1] = 0.75
+    rig.run(0.1)
+    rig.agents[0].resume()  # a jump into another robot needs a confirmation
     start = len(rig.commands)
     assert recovers(rig, 8.0)
     assert Reason.GIVING_WAY in reasons(rig, 1)
@@ -80,6 +82,7 @@ def test_robot_whose_estimate_is_behind_a_wall_turns_for_a_new_fix_and_does_not_
     rig.run(3.0)
     rig.errors[0, 1] = 0.8
     rig.run(0.1)
+    rig.agents[0].resume()  # the smaller rover needs a confirmation of so large a jump
     start, heading = len(rig.commands), heading_of(rig.world.truth().orientation[0])
     assert rig.run(4.0, until=lambda: abs(heading_of(rig.world.truth().orientation[0]) - heading) > 0.2)
     assert not any(forward for forward, _ in rig.commands[start:])

@@ -6,7 +6,7 @@ a distance that the pose does not show. That distance has one budget, in multipl
     FOLLOWS --2 bounds--> PAUSES --4 s--> RETRIES --1 bound--> GIVEN_UP --an order to move--> FOLLOWS
 
 A response of the pose leads back from PAUSES and RETRIES. A multirotor does not retry, because it cannot feel its way.
-A pose that repeats exactly uses the budget twice as fast (`unanswered`).
+A pose that repeats exactly uses the budget twice as fast (`unanswered`), and four times as fast in flight.
 
 Swapped bodies, a body at the origin and a flipped heading begin with a jump (`pose_jumps`), which stops the vehicle at
 once.
@@ -37,6 +37,7 @@ _RETRY: Final = 1.0
 _HOLDING: Final = 1.5  # for commands that may be within a base's dead band
 _RESPONSE: Final = 0.25  # beyond the dead zone, by which a blocked vehicle shows that it moves
 _PULL: Final = 1.5  # smallest backward step of the pose that counts as a correction
+_FROZEN_IN_FLIGHT: Final = 2.0 * CERTAIN  # weight; unlike wheel odometry, the pose of a flying body never repeats
 _LEAST_SPEED: Final = 0.05  # m/s; slower commands may be within a base's dead band
 _LEAST_TURN: Final = 0.3  # rad/s, likewise
 _STRAIGHT: Final = 0.8  # cosine of the largest angle between a correction and the backward direction
@@ -195,7 +196,7 @@ class PoseMonitor:
         cosine, sine = math.cos(last.heading), math.sin(last.heading)
         command = (cosine * forward - sine * left, sine * forward + cosine * left, up)
         (x, y, z), (u, v, w) = pose.position, last.position
-        weight = CERTAIN if is_frozen else float(norm(forward, left, up) >= self._least_speed)
+        weight = _FROZEN_IN_FLIGHT if is_frozen else float(norm(forward, left, up) >= self._least_speed)
         self._travel.add(command, (x - u, y - v, z - w), weight)
 
     def _add_drive(self, pose: VehiclePose, last: VehiclePose, is_frozen: bool) -> float:

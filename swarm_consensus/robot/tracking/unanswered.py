@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from swarm_consensus.safety.shield import STILL
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector, dot, norm
 
 FOLLOWS: Final = 0.25  # least share of the commanded motion that a vehicle must make
 CERTAIN: Final = 2.0  # weight of a command while the pose repeats exactly, or moves against it; noise does neither
-_NONE: Final[Vector] = (0.0, 0.0, 0.0)
 
 
 def lagged(velocity: Vector, command: Vector, lag: float, braking: float, period: float) -> Vector:
@@ -38,9 +38,9 @@ class UnansweredDistance:
         self._braking: float = vehicle.braking
         self._flies: bool = vehicle.dims == 3
         self._zone: float = 0.5 * vehicle.tracking  # m, radius of the dead zone
-        self._model = _NONE  # m/s, the predicted velocity
-        self._slack = _NONE  # m, from the middle of the dead zone to the pose
-        self._owed = _NONE  # m
+        self._model = STILL  # m/s, the predicted velocity
+        self._slack = STILL  # m, from the middle of the dead zone to the pose
+        self._owed = STILL  # m
         self.response = 0.0
 
     @property
@@ -50,8 +50,8 @@ class UnansweredDistance:
 
     def forgive(self) -> None:
         """Begin again from zero, with the pose in the middle of the dead zone."""
-        self._owed = _NONE
-        self._slack = _NONE
+        self._owed = STILL
+        self._slack = STILL
 
     def add(self, command: Vector, step: Vector, weight: float) -> None:
         """Add one period's command, m/s, with a weight, and the step that the pose has made in that period, m."""
@@ -66,7 +66,7 @@ class UnansweredDistance:
         z = self._owed[2] + time * due[2]
         owed = norm(x, y, z)
         if owed == 0.0:
-            self._owed = _NONE
+            self._owed = STILL
             self.response = 0.0
             return
         self.response = norm(moved[0], moved[1], moved[2]) if self._flies else dot(moved, (x, y, z)) / owed

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 import shapely
+from pose_alarms import is_pose_alarm
 
 from campaign.closures import ClosureJudge
 from campaign.draft import SURVEY
@@ -68,12 +69,16 @@ class GroundTruthJudge:
         self._closures = ClosureJudge(engine.scenario, engine.robots)
         kept = None if math.isinf(history_s) else math.ceil(history_s * engine.scenario.control.rate_hz)
         self._records: deque[TickRecord] = deque(maxlen=kept)
+        self._false_alarms: list[Finding] = []  # of the pose monitor; no case falsifies a pose beyond its bounds
         self._counts_at_calm: dict[str, int] = {}
         engine.observers += [self._monitor, self]
 
     def record(self, record: TickRecord) -> None:
         self._records.append(record)
         self._closures.look(record)
+        if not self._false_alarms and not self._engine.world.contacts:  # a robot that touches something may stall
+            alarms = [status.text for status in record.status if is_pose_alarm(status)]
+            self._false_alarms = [Finding("false_alarm", f"at {record.time:.1f} s: {text}") for text in alarms]
 
     def observe(self, path: Array) -> None:
         if not self._counts_at_calm and self._engine.time >= self._calm_s:
@@ -91,6 +96,7 @@ class GroundTruthJudge:
         unmet += self._contacts(breaches)
         violations = [each for each in unmet if not each.is_eventual]
         violations += [*self._ignored_halts(), *self._wrong_ways(verdict), *self._closures.findings]
+        violations += self._false_alarms
         if math.isinf(self._calm_s):
             return violations, []
         pending = [each for each in unmet if each.is_eventual]

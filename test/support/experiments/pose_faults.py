@@ -71,7 +71,8 @@ class Outcome:
     contacts: list[str]
     has_left_fence: bool
     travel: float  # m, the farthest that the robot came from where the fault began, while it lasted; horizontal
-    status: str  # the robot's last
+    altitude: float  # m, the robot's last
+    status: str  # likewise
 
 
 @cache
@@ -116,8 +117,9 @@ def run(fault: PoseFault, seed: int, physics: str = "kinematic") -> Outcome:
                 _capture(given, pose, each.twist(engine.time, *pose))
             outputs = [agent.tick(given) for agent, given in zip(loop.agents, inputs, strict=True)]
             loop.finish(outputs)
+        altitude = engine.world.truth().position[fault.robot, 2]
     contacts = [f"{each.first} and {each.second} at {each.time:.1f} s" for each in engine.world.contacts]
-    return Outcome(contacts, judge.outside is not None, travel, outputs[fault.robot].status.text)
+    return Outcome(contacts, judge.outside is not None, travel, altitude, outputs[fault.robot].status.text)
 
 
 def _capture(given: TickInput, pose: Pose, twist: tuple[float, ...] | None) -> None:
