@@ -56,6 +56,7 @@ a drone without a radio travels any distance: test/safety/test_shield_rules.py::
 a fast robot uses its whole lease: test/safety/test_motion_lease.py::test_a_fast_robot_stays_in_its_smaller_region[seeds0]
 a fleet restarts without a joiner: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
 a fleet restarts without a majority: test/robot/test_membership_ledger.py::test_a_fleet_without_members_restarts_only_with_a_majority_and_all_joiners
+a flipped heading is believed: test/robot/test_pose_monitor.py::test_robot_stands_while_its_heading_is_flipped[3.141592653589793-turtlebot3]
 a folder proposes its site again: test/systems/site_updates/test_folders.py::test_a_folder_has_no_second_vote_when_the_others_have_gone
 a forged frame is accepted: test/network/test_seal.py::test_no_bit_may_change_and_no_byte_may_be_missing[identity]
 a forged journal head is accepted: test/systems/operators/test_run_journal.py::test_what_a_robot_wrote_is_sound_and_goes_on_after_a_restart
@@ -63,11 +64,13 @@ a forged manifest is accepted: test/network/test_gossip.py::test_an_invalid_mani
 a former task holder keeps its execution: test/systems/tasks/deliveries/test_task_actions.py::test_a_load_is_requested_only_after_the_log_has_recorded_it
 a frame can be replayed: test/network/test_seal.py::test_what_was_sealed_comes_out_once[identity]
 a freed robot stays absent after a sign of life: test/systems/operators/test_taken_out.py::test_a_robot_that_is_heard_again_is_an_obstacle_again_also_if_it_then_fails[runs]
+a frozen pose is retried without end: test/robot/test_pose_monitor.py::test_travel_on_a_frozen_pose_has_one_budget[turtlebot3-0.0-2]
 a full zone is no wall: test/systems/zones/test_capacity.py::test_a_joystick_stops_at_a_full_zone
 a global change applies where it is asked for: test/systems/squads/test_ownership.py::test_a_global_change_applies_only_once_a_barrier_has_ordered_it
 a holder moves before its release is known: test/safety/test_territory_rules.py::test_a_former_holder_moves_only_once_its_release_is_known
 a holder of a territory bids for nothing: test/systems/tasks/surveys/test_survey_days.py::test_holder_of_a_territory_takes_over_the_lanes_of_the_drones_that_have_landed
 a job takes effect twice: test/agreement/test_trigger.py::test_executor_rejects_stale_tokens_and_done_occurrences
+a jump into another robot is not named: test/robot/test_pose_monitor.py::test_rover_stands_after_a_jump_to_a_teammate_or_the_origin[swapped]
 a lagging robot may deny a task: test/ground_station/gateway/test_swarm_client.py::test_a_lagging_robot_does_not_deny_an_accepted_task[cancel]
 a lagging vehicle is slowed down: test/systems/tasks/surveys/test_photographing.py::test_drone_keeps_its_speed_on_a_straight_leg_and_stops_at_its_goal[3-10]
 a landing ends with its cause: test/systems/tasks/surveys/test_survey_days.py::test_drone_that_lands_after_its_work_keeps_its_column_until_it_is_down
@@ -164,7 +167,7 @@ a robot moves on a link without an echo: test/safety/test_shield_rules.py::test_
 a robot moves unheard for ever: test/worlds/test_dead_spots.py::test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly
 a robot moves without a lease: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a robot off the floor moves: test/safety/test_teammate_rule.py::test_a_robot_outside_the_fence_does_not_move_where_teammates_expect_none
-a robot on board answers a static peer: test/dds/test_reach.py::test_a_robot_drives_its_base_and_a_static_peer_reaches_none_of_its_nodes[dds]
+a robot on board answers a static peer: test/dds/test_reach.py::test_a_static_peer_reaches_no_node_of_a_robot_which_drives_only_a_base_on_board[dds]
 a robot pairs inside the separation: test/worlds/test_dead_spots.py::test_robots_that_are_closer_than_the_separation_when_the_radio_returns_do_not_pair
 a robot pairs without a promise: test/worlds/test_dead_spots.py::test_both_robots_keep_the_separation_constraint_for_a_window_after_either_was_paired[mute_s]
 a robot proposes orders that are already committed: test/ground_station/gateway/test_swarm_client.py::test_a_follower_keeps_working_during_a_stream_of_orders
@@ -184,7 +187,7 @@ a robot without a link stays where it is: test/worlds/test_known_contacts.py::te
 a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
 a robot's ROS graph reaches the network by default: test/ros/test_confinement.py::test_a_node_stays_on_board_unless_its_parameters_or_its_stored_folder_say_otherwise[given0-GraphReach.ON_BOARD-GraphReach.NETWORK]
-a rover drives along a wall while its error grows: test/robot/test_reported_error.py::test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed
+a rover drives along a wall while its error grows: test/robot/test_reported_error.py::test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed[alone]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover may stray a little farther off the floor in every tick: test/safety/test_tolerances.py::test_slow_commands_take_a_rover_off_the_floor_of_its_teammates_only_once
 a rover swings at its station when its way out is blocked: test/worlds/test_true_bodies.py::test_a_docked_rectangle_that_another_robot_keeps_from_backing_out_waits_without_swinging
@@ -351,8 +354,8 @@ random 1.14: test/robot/test_robot_parts.py::test_a_robot_stays_out_of_the_fleet
 random 1.15: test/robot/test_system.py::test_constraint_of_a_component_bounds_the_speed_along_its_direction
 random 1.16: test/robot/test_slow_disk.py::test_a_rover_that_cannot_store_replay_counters_blames_its_disk_and_not_the_radio
 random 1.17: test/robot/test_body.py::test_parked_drone_counts_as_grounded_despite_altitude_drift[0.3-True]
-random 1.18: test/robot/test_stall_monitor.py::test_slowly_turning_vehicle_is_blocked_if_it_ignores_a_turn_below_its_maximum_rate[False]
-random 1.19: test/robot/test_stall_monitor.py::test_robot_at_an_unmapped_obstacle_stops_pushing_and_goes_on_once_it_is_gone[wheels stall-rover]
+random 1.18: test/robot/test_pose_monitor.py::test_slowly_turning_vehicle_is_blocked_if_it_ignores_a_turn_below_its_maximum_rate
+random 1.19: test/robot/test_pose_monitor.py::test_rover_at_an_unmapped_obstacle_pauses_and_goes_on_once_it_is_gone[wheels stall-rover]
 random 1.20: test/robot/test_arm_orders.py::test_a_robot_does_not_cruise_before_its_life_cycle_says_so
 random 1.21: test/robot/test_pass_through.py::test_step_to_the_speed_limit_is_corrected_once_and_never_upwards
 random 1.22: test/robot/test_robot_parts.py::test_the_name_of_a_robot_is_drawn_above_its_body
@@ -396,6 +399,7 @@ separation trusts old data: test/safety/test_shield_rules.py::test_old_data_ends
 sessions are left out of snapshots: test/agreement/test_sessions.py::test_a_snapshot_remembers_what_was_done
 shared views hide the shadows: test/robot/test_shared_views.py::test_an_old_view_frees_nothing
 sidestepping has no budget: test/worlds/test_laws.py::test_sidestepping_ends_and_the_verdict_says_that_it_has_turned_the_law
+slow commands creep on a frozen pose: test/robot/test_pose_monitor.py::test_parked_rover_does_not_creep_on_a_frozen_pose
 snapshot chunks are repeated under congestion: test/agreement/test_raft_rules.py::test_congestion_holds_snapshot_chunks_back_until_it_clears
 teammates count as stationary obstacles: test/safety/test_teammate_rule.py::test_robots_that_drive_at_each_other_come_close_without_touching
 teammates expect no rectangle in a passage: test/safety/test_teammate_rule.py::test_a_rectangle_may_hide_in_a_door_that_its_circle_does_not_fit

@@ -120,18 +120,14 @@ random 1.17:
             ground = rest if False else ground
   origin: drawn with seed 1
 random 1.18:
-  file: robot/tracking/stall_monitor.py
-  old: |2
-            self._yaw = _Axis(min(_LEAST_TURN, 0.5 * vehicle.yaw_rate), patience, config.period)
-  new: |2
-            self._yaw = _Axis(min(_LEAST_TURN, 1.5 * vehicle.yaw_rate), patience, config.period)
+  file: robot/tracking/pose_monitor.py
+  old: min(_LEAST_TURN, 0.5 * vehicle.yaw_rate)
+  new: min(_LEAST_TURN, 1.5 * vehicle.yaw_rate)
   origin: drawn with seed 1
 random 1.19:
-  file: robot/tracking/stall_monitor.py
-  old: |2
-            self._waits = max(self._waits - 1, 0)
-  new: |2
-            self._waits = max(self._waits - 1, 1)
+  file: robot/tracking/pose_monitor.py
+  old: self._period >= PAUSE_S
+  new: self._period >= math.inf
   origin: drawn with seed 1
 random 1.20:
   file: robot/active_orders.py

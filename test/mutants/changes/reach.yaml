@@ -21,6 +21,6 @@ a simulation starts beside a driver:
   origin: docs/ros.md
 a simulated robot commands a driver that starts later:
   file: ros/robot/foreign_subscribers.py
-  old: found != self._checked and
-  new: self._checked[0] is None and
+  old: found == self._checked and
+  new: self._checked[0] is not None and
   origin: docs/ros.md

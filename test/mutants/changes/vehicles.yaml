@@ -24,3 +24,23 @@ a drone flies on after its battery has fallen silent:
   old: self._endurance.must_return or self.faults.has_lost_charge
   new: self._endurance.must_return
   origin: docs/flying.md
+a frozen pose is retried without end:
+  file: robot/tracking/pose_monitor.py
+  old: Stage.GIVEN_UP if self.is_blocked else Stage.PAUSES
+  new: Stage.PAUSES
+  origin: docs/specification/ros-interface.md
+slow commands creep on a frozen pose:
+  file: robot/tracking/pose_monitor.py
+  old: self._rests = True
+  new: self._rests = False
+  origin: docs/specification/ros-interface.md
+a flipped heading is believed:
+  file: robot/tracking/pose_jumps.py
+  old: if abs(turned) > _TURN + self._could_turn
+  new: if False
+  origin: docs/specification/ros-interface.md
+a jump into another robot is not named:
+  file: robot/tracking/pose_jumps.py
+  old: and robot not in peers.lost
+  new: and False
+  origin: docs/specification/ros-interface.md
