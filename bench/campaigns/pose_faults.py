@@ -2,10 +2,13 @@
 
 ``python bench/campaigns/pose_faults.py [RUNS] [--first SEED] [--physics ENGINE]`` runs 200 seeds by default.
 
-Each run has one fault, which begins at a random time of the first 16 s, also on the ground and during the take-off.
-Half of the faults never end; the others last 0.1 to 6 s. The robots get poses with 0.5 mm of noise, and the velocity
-that the node ``mocap`` derives from them. The autopilots keep a true estimate. A run fails on any contact, or if a body
-leaves the geofence. The travel is the farthest that the robot comes from the place where its fault began.
+Each run has one fault, which begins at a random time of the first 16 s. Half of the faults never end; the others last
+0.1 to 6 s. The Crazyflies start in the air, and in a second form on the ground with simulated autopilots, in a
+room that is 1.4 times as wide and with faults in the first 26 s.
+
+The robots get poses with 0.5 mm of noise, and the velocity that the node ``mocap`` derives from them. The autopilots
+keep a true estimate. A run fails on any contact, or if a body leaves the geofence. The travel is the farthest that the
+robot comes from the place where its fault began.
 """
 
 from __future__ import annotations
@@ -23,7 +26,7 @@ from joblib import Parallel, delayed
 def main() -> None:
     """Exit status 1 if a run fails."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("runs", nargs="?", type=at_least(8), default=200, help="number of runs (200)")
+    parser.add_argument("runs", nargs="?", type=at_least(12), default=200, help="number of runs (200)")
     parser.add_argument("--first", type=at_least(0), default=0, help="seed of the first run (0)")
     parser.add_argument("--physics", default="kinematic", help="engine (kinematic)")
     parser.add_argument("--jobs", type=at_least(1), default=2, help="processes (2)")

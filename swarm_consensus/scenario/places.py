@@ -57,7 +57,7 @@ def locate(content: Any) -> dict[str, str]:
     places = {
         each["name"]: each.get("at_m") for each in _entries(content, "places") if isinstance(each.get("name"), str)
     }
-    problems = {}
+    problems: dict[str, str] = {}
     for path, entry, key in _references(content):
         name = entry.get("place")
         if not name or not isinstance(name, str):

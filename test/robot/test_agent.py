@@ -79,13 +79,16 @@ def test_robot_waits_until_it_has_the_state_of_every_other_robot(orders: Orders,
 def test_silent_linked_neighbour_stops_the_robot_until_it_is_declared_lost(orders: Orders, at: At) -> None:
     agent = Agent(orders())
     for tick in (0, 1):
-        agent.tick(at(tick, frames=(news(1, tick, (0.0, 2.0, 1.0)),)))
-    modes = [agent.tick(at(tick)).status.mode for tick in range(2, 110)]
+        status = agent.tick(at(tick, frames=(news(1, tick, (0.0, 2.0, 1.0)),))).status
+    modes = []
+    for tick in range(2, 110):
+        status = agent.tick(at(tick, tuple(status.reference))).status  # the vehicle follows its setpoint
+        modes.append(status.mode)
     assert modes[19] == "moving"  # the state is 20 ticks old, exactly max_age
     assert modes[20] == "no data from r1"
     assert modes[99] == "no data from r1"
     assert modes[100] == "alone"  # 101 ticks without a frame
-    assert agent.tick(at(110)).status.lost == ("r1",)
+    assert agent.tick(at(110, tuple(status.reference))).status.lost == ("r1",)
 
 
 def test_lost_robot_rejoins_when_its_frames_arrive_again(orders: Orders, at: At) -> None:

@@ -119,16 +119,20 @@ def test_robot_broadcasts_its_trail(orders: Orders) -> None:
 def test_disturbed_robot_moves_its_setpoint_and_requests_more_separation(orders: Orders) -> None:
     robot, other = copters(orders), copters(orders, index=1)
     heard: tuple[bytes, ...] = ()
+    place = np.array([0.0, 0.0, 4.0])
+    others_place = np.array([0.0, 9.0, 4.0])
     for tick in range(60):
-        off = min(0.05 * max(tick - 20, 0), 0.9)  # m, a gust to the south
-        response = robot.tick(tick_input(tick, (0, -off, 4), frames=heard))
-        heard = (other.tick(tick_input(tick, (0, 9, 4), frames=(response.frame,))).frame,)
+        response = robot.tick(tick_input(tick, tuple(place), frames=heard))
+        place += [0.0, -0.05, 0.0] if 20 <= tick < 38 else response.command.linear / 20  # a gust of 0.9 m to the south
+        answer = other.tick(tick_input(tick, tuple(others_place), frames=(response.frame,)))
+        others_place += answer.command.linear / 20
+        heard = (answer.frame,)
         if tick == 15:
             least = other.neighbours.separation[0]  # type: ignore[union-attr]
     status = response.status
     assert status is not None
     assert status.tail is not None
-    assert distance_to_segment(np.array([0.0, -0.9, 4.0]), status.tail, status.reference) < COPTER.reach
+    assert distance_to_segment(place, status.tail, status.reference) < COPTER.reach
     assert status.strays > 0.0
     assert other.neighbours is not None
     assert other.neighbours.separation[0] == pytest.approx(least + status.strays)
@@ -197,9 +201,10 @@ def test_vehicle_waiting_on_the_ground_keeps_its_initial_links(orders: Orders) -
 def test_drone_blown_far_off_stops_until_the_setpoint_catches_up_and_then_resumes(orders: Orders) -> None:
     robot = copters(orders, count=1)
     modes = []
+    place = np.array([0.0, 0.0, 4.0])
     for tick in range(120):
-        off = min(0.1 * max(tick - 20, 0), 3.0)  # m, faster than the setpoint may follow
-        response = robot.tick(tick_input(tick, (0, -off, 4)))
+        response = robot.tick(tick_input(tick, tuple(place)))
+        place += [0.0, -0.1, 0.0] if 20 <= tick < 50 else response.command.linear / 20  # faster than the setpoint
         assert response.status is not None
         modes.append(response.status.mode)
         if "tracking error" in modes[-1]:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from experiments.pose_faults import PoseFault, fault_of, run
+from experiments.pose_faults import WITH_AUTOPILOTS, PoseFault, fault_of, run
 from pose_alarms import is_pose_alarm
 from robot.fault_rig import FaultRig, towards_wall
 from robot.recovery_rig import RATE, Rig, world
@@ -203,7 +203,7 @@ def test_no_fault_of_motion_capture_leads_to_a_contact_in_a_lab(seed: int) -> No
 
 @pytest.mark.slow
 def test_drone_with_an_autopilot_lands_once_its_frozen_pose_has_used_up_the_budget() -> None:
-    outcome = run(PoseFault("five_crazyflies", "frozen", 2, 0, 8.0, math.inf, 0.0), 0)
+    outcome = run(PoseFault(WITH_AUTOPILOTS, "frozen", 2, 0, 12.0, math.inf, 0.0), 0)
     assert outcome.altitude < 0.05
     assert GIVEN_UP in outcome.status
 

@@ -56,7 +56,7 @@ def lines_of(text: str) -> list[GraphLine]:
     """Return the lines that have fields, or raise `InputError`."""
     if count_lines(text) > MOST_LINES:
         raise too_large("lines", MOST_LINES)
-    lines = []
+    lines: list[GraphLine] = []
     for number, whole in enumerate(text.replace("\r\n", "\n").replace("\r", "\n").split("\n"), 1):
         if len(whole) > LONGEST_LINE:
             raise too_large(f"characters in line {number}", LONGEST_LINE)

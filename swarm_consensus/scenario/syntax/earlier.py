@@ -27,7 +27,7 @@ def in_current_syntax(text: str) -> str:
     if not _AFFECTED.search(text):
         return text
     try:
-        tokens = list(yaml.scan(text.replace("\u00a0", " "), yaml.SafeLoader))
+        tokens: list[Any] = list(yaml.scan(text.replace("\u00a0", " "), yaml.SafeLoader))
     except yaml.YAMLError:  # `read` accepts the text as it is, or reports the fault
         return text
     parts = []
