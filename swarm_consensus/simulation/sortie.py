@@ -97,7 +97,7 @@ class SimulatedDrone:
             for message in messages:
                 pilot.take_message(message, now)
                 moved = moved or message.mavpackettype == "LOCAL_POSITION_NED"
-        report, charge = pilot.report(now), pilot.heard.charge
+        report, charge = pilot.report(now), pilot.charge
         self._report, self._charge = (report.why, report.vehicle), None if math.isnan(charge) else charge
         return pilot.see() if moved else None
 

@@ -48,7 +48,8 @@ def replay(name: str, edit: Callable[[Any], None] = lambda _: None, ordered: flo
     model = presets()["px4_quad" if name.startswith("px4") else "copter_450"]
     pilot = Pilot(FlightTask(model, 3.0, 5.0 if name.endswith("gnss") else 3.0, GeoPlace(52.0, 4.0, 0.0)))
     parser, pending, steps, now = dialect().MAVLink(None), list(frames(name))[::-1], [], 0.0
-    known: dict[str, Any] = {}
+    full = parser.param_value_encode(b"MOT_BAT_VOLT_MAX", 12.8, 9, 0, 0)  # of the simulator, and not in the traces
+    known: dict[str, Any] = {full.param_id: full}
     while pending:
         now += 0.05
         while pending and pending[-1][0] <= now + 1e-6:

@@ -9,11 +9,11 @@ from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from sitl.programs import EAST, NORTH, ORIGIN, Sitl, named
+from swarm_consensus.vehicles.mavlink.requests import RESET_BATTERY
 from swarm_consensus.vehicles.mavlink.transport import Transport
 
 STREAMS = ((0, 1e5), (30, 2e5), (108, 2.5e4))  # HEARTBEAT, ATTITUDE, SIM_STATE, and their intervals in us
 GUIDED, LOITER = 4, 5
-BATTERY_RESET = 42651  # MAV_CMD_BATTERY_RESET
 BEFORE_4_7 = {
     "SIM_GPS1_GLTCH_X": "SIM_GPS_GLITCH_X",
     "SIM_GPS1_GLTCH_Y": "SIM_GPS_GLITCH_Y",
@@ -124,7 +124,7 @@ class ArduCopter(Sitl):
         self.set(SIM_GPS1_ENABLE=not lost, SIM_GPS_DISABLE=lost)
 
     def drain(self, percent: float) -> None:
-        self.command(BATTERY_RESET, 1, percent)
+        self.command(RESET_BATTERY, 1, percent)
 
     def hold_switch(self, held: bool) -> None:
         self._send(self._mav.set_mode_encode(self._system, 128, held))

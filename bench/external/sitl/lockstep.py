@@ -279,7 +279,7 @@ class Field:
     def _sense(self, drone: int, told: TickInput, packets: tuple[bytes, ...]) -> TickInput:
         told.frames += () if drone in self._simulation.radio_cut else packets
         if driver := self.drivers[drone]:
-            report, charge = driver.pilot.report(self.now), driver.pilot.heard.charge
+            report, charge = driver.pilot.report(self.now), driver.pilot.charge
             self._reports[drone] = report.why, report.vehicle, None if math.isnan(charge) else charge
             if (seen := driver.odometry()) and (age := max(self.now - seen.time, 0.0)) < HELD_S:
                 parts = seen.position, seen.orientation, seen.velocity, seen.rates

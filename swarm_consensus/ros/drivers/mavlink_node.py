@@ -161,7 +161,9 @@ class MavlinkNode(DriverNode):
         heard = self._flight.heard
         message = BatteryState()
         message.header.stamp = self.get_clock().now().to_msg()
-        message.percentage, message.voltage, message.current = heard.charge, heard.voltage, -heard.current
+        message.percentage = self._flight.charge
+        message.voltage = heard.voltage
+        message.current = -heard.current
         message.present = True
         return message
 

@@ -1,4 +1,7 @@
-"""A simulated ArduCopter, with the timings and flags that version 4.7.0-dev (b1571a08d7) showed in SITL."""
+"""A simulated ArduCopter, with the timings and flags that version 4.7.0-dev (b1571a08d7) showed in SITL.
+
+Its state of charge follows the source code of 4.7.3, for a power module.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 DEFAULTS = {
     "GUID_TIMEOUT": 3.0, "GUID_OPTIONS": 0, "DISARM_DELAY": 10, "ARMING_SKIPCHK": 0, "FLTMODE_GCSBLOCK": 0,
     "FS_THR_ENABLE": 1, "FS_GCS_ENABLE": 0, "FS_DR_ENABLE": 2, "FS_EKF_ACTION": 1, "FS_EKF_THRESH": 0.8,
-    "CAM1_TYPE": 0,
+    "CAM1_TYPE": 0, "MOT_BAT_VOLT_MAX": 12.8,
     "FS_OPTIONS": 16, "BATT_MONITOR": 4, "BATT_FS_LOW_ACT": 0, "BATT_FS_CRT_ACT": 0, "BATT_LOW_VOLT": 10.5,
     "BATT_LOW_MAH": 0.0, "BATT_CRT_VOLT": 0.0, "BATT_CRT_MAH": 0.0, "FENCE_ENABLE": 0, "FENCE_AUTOENABLE": 0,
     "FENCE_TYPE": 7, "FENCE_ACTION": 1, "FENCE_RADIUS": 150.0, "FENCE_ALT_MAX": 100.0, "FENCE_ALT_MIN": -10.0,
@@ -96,6 +99,17 @@ class SimulatedArduPilot(Firmware):
     def sends_position(self) -> bool:
         """Whether the autopilot sends LOCAL_POSITION_NED."""
         return self.estimator.valid or self.estimator.outage < _COASTS_S
+
+    def boot(self, now: float) -> None:
+        """Power on at a time, s, and count the battery as full."""
+        super().boot(now)
+        self.uncounted = 1.0 - self.charge
+
+    def reset_battery(self, values: Sequence[float]) -> int:
+        """Count on from the percentage in the second parameter, if the first selects the first battery."""
+        if round(values[0]) & 1:
+            self.uncounted = min(max(values[1] / 100.0, 0.0), 1.0) - self.charge
+        return ACCEPTED
 
     def select(self, mode: str) -> int:
         """Change the mode; while it is disarmed, any mode is accepted."""

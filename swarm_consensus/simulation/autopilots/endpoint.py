@@ -24,6 +24,7 @@ from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
     FENCE,
     REQUEST_MESSAGE,
+    RESET_BATTERY,
     RUN_CHECKS,
     SET_INTERVAL,
     SET_MODE,
@@ -152,8 +153,8 @@ class MavlinkEndpoint:
         if number == SET_MODE:
             mode = firmware.traits.protocol.modes.get((round(values[1]), round(values[2])))
             return FAILED if mode is None else firmware.select(mode)
-        if number == TAKE_OFF:
-            return firmware.take_off(values)
+        if number in (TAKE_OFF, RESET_BATTERY):
+            return firmware.take_off(values) if number == TAKE_OFF else firmware.reset_battery(values)
         if number == TAKE_PICTURE:
             firmware.outbox += filter(None, [firmware.take_picture() if values[4] == 1.0 else None])
             return ACCEPTED
@@ -234,8 +235,8 @@ class MavlinkEndpoint:
             mavpackettype="SYS_STATUS",
             onboard_control_sensors_enabled=0 if self._is_px4 else _PREARM | _MOTORS * (not is_safe),
             onboard_control_sensors_health=_PREARM if firmware.armed or not firmware.refusal() else 0,
-            battery_remaining=round(100.0 * firmware.charge),
-            voltage_battery=round(10267.0 + 2333.0 * firmware.charge) * firmware.has_battery,  # mV; 10.5 V at a tenth
+            battery_remaining=round(100.0 * (firmware.charge + firmware.uncounted)),
+            voltage_battery=round(1000.0 * firmware.voltage),  # mV
             current_battery=1500 if firmware.armed else 0,  # cA
         )
 

@@ -27,6 +27,10 @@ ACCEPTED, REJECTED, DENIED, UNSUPPORTED, FAILED = range(5)  # MAV_RESULT
 _CLEAR = 0.1  # m, above which a take-off has left the ground
 CALM_DRIFT = 0.3  # m/s, drift without a position and without wind: both autopilots touched down 4 to 8 m away
 PILOT_DESCENT = 0.5  # m/s, of a manual landing
+_CELLS = 3
+# States of charge of a lithium-polymer cell, and its voltages at rest, V.
+_RESTING = (0.0, 0.05, 0.1, 0.25, 0.45, 0.62, 0.75, 0.85, 1.0), (3.27, 3.5, 3.68, 3.75, 3.82, 3.88, 3.98, 4.07, 4.2)
+_SAG = 0.18  # V per cell while the motors run: three cells with a tenth of their charge then have 10.5 V
 GAIN = 1.0  # 1/s: PSC_NE_POS_P of ArduCopter is 1, MPC_XY_P of PX4 0.95
 
 
@@ -166,7 +170,8 @@ class Firmware(ABC):
         self.mode = self.intended_mode = self.traits.boot_mode
         self.armed = self.airborne = False
         self.failsafe = ""
-        self.charge = 1.0
+        self.charge = 1.0  # the true one
+        self.uncounted = 0.0  # by which the reported state of charge is higher
         self.battery_critical = False
         self.camera_fails = False
         self.pictures = 0  # that the camera has taken
@@ -189,6 +194,13 @@ class Firmware(ABC):
     @property
     def truth(self) -> AutopilotTruth:
         return AutopilotTruth(self.armed, self.airborne, self.mode, self.failsafe)
+
+    @property
+    def voltage(self) -> float:
+        """The battery's voltage, V."""
+        if not self.has_battery:
+            return 0.0
+        return _CELLS * (float(np.interp(self.charge, *_RESTING)) - _SAG * self.armed)
 
     @property
     def near_ground(self) -> bool:
@@ -282,6 +294,10 @@ class Firmware(ABC):
     def change_battery(self) -> None:
         self.charge = 1.0
         self.battery_critical = False
+
+    def reset_battery(self, values: Sequence[float]) -> int:
+        """Execute MAV_CMD_BATTERY_RESET, if the autopilot has it; return the MAV_RESULT."""
+        return UNSUPPORTED
 
     def take_picture(self) -> MavlinkMessage | None:
         """Trigger the camera, and return the feedback. A camera that is not set up, or has failed, gives none."""

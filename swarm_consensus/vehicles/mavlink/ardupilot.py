@@ -26,6 +26,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
 )
 
 CENTI = 0.01
+FULL_VOLTAGE = "MOT_BAT_VOLT_MAX"  # the only parameter that tells the battery's number of cells
 _FENCE_ON = ("FENCE_ENABLE", "FENCE_AUTOENABLE")
 _EMPTY = "the vehicle must land where it is before its battery is empty"
 # GUID_OPTIONS bits that do not affect tracking: arming by transmitter (1), ignore pilot yaw (4), thrust as thrust (8).
@@ -54,7 +55,14 @@ RULES = (
     Rule({"FS_GCS_ENABLE": 1.0}, CROSSES, among=(5, 0, 7)),
     Rule({"FS_DR_ENABLE": 1.0}, CROSSES, among=(1, 0), optional=True),
     Rule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, if it lost its position estimate", among=(1, 3)),
-    Rule({"BATT_MONITOR": 1.0}, "set up a battery monitor", least=lambda *_: 1.0, optional=True, manual=True),
+    Rule(
+        {"BATT_MONITOR": 1.0},
+        "set up a battery monitor",
+        least=lambda *_: 1.0,
+        optional=True,
+        manual=True,
+        also=(FULL_VOLTAGE,),
+    ),
     Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
     Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
     Rule(

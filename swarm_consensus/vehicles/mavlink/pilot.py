@@ -34,7 +34,9 @@ from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, Velocit
 from swarm_consensus.safety.terrain import Terrain, ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT, FULL_VOLTAGE
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
+from swarm_consensus.vehicles.mavlink.battery import BatteryGauge
 from swarm_consensus.vehicles.mavlink.camera import CameraTrigger
 from swarm_consensus.vehicles.mavlink.fence import AutopilotFence
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
@@ -126,6 +128,7 @@ class Pilot:
         self._interlocks = Interlocks()
         self._traffic = Traffic()
         self._pacer = StreamPacer()
+        self._gauge = BatteryGauge()
         self.camera = CameraTrigger()
         self._fence: AutopilotFence | None = None  # None while the autopilot enforces none
         self._accuracy = Accuracy(task.origin is not None, task.level)
@@ -146,6 +149,15 @@ class Pilot:
         self._command = (_STILL, 0.0)  # the last velocity, north, east, down, and yaw rate
         self._sent = -math.inf  # when the last setpoint went out
 
+    @property
+    def charge(self) -> float:
+        """The battery's state of charge as a fraction of its capacity; nan if it is unknown."""
+        return self._gauge.charge(self.heard)
+
+    @property
+    def _checks_charge(self) -> bool:
+        return self._task.needs_charge and self.heard.autopilot is ARDUPILOT
+
     def take_message(self, message: Any, now: float) -> None:
         """Process a message that arrived from the autopilot or from a camera at a time, s."""
         if message.get_type() in _OF_CAMERAS and message.get_srcComponent() > AUTOPILOT:
@@ -161,6 +173,7 @@ class Pilot:
             self._had_mode = False
             self._interlocks = Interlocks("the autopilot has rebooted", now)
             self._traffic = Traffic()
+            self._gauge = BatteryGauge()
             task = self._task
             self._transform = WorldTransform(task.origin, task.model.height, task.level, task.terrain)
         if telemetry.armed != armed:
@@ -178,6 +191,8 @@ class Pilot:
             self._landing = True
         self._interlocks.take(message, telemetry, now)
         self._traffic.take(message, telemetry, now)
+        if message.get_type() == "SYS_STATUS" and self._checks_charge:
+            self._gauge.update(telemetry, math.inf if self._tuning is None else self._tuning.limit(FULL_VOLTAGE), now)
         self.camera.take(message, now, lambda: self._transform.receiver_altitude(telemetry))
         if self._fence is not None and message.get_type() in TRANSFERS:
             self._fence.take(message, now)
@@ -266,6 +281,8 @@ class Pilot:
             requests += self._fence.tick(now, self._orders.changed)
         writable = not (telemetry.armed or self.others or autopilot.unsupported(telemetry.version))
         requests += self.camera.requests(autopilot, now)
+        if writable:
+            requests += self._gauge.requests(now)
         return requests + self._tuning.tick(now, writable) + self._act(self._watch(now), now, autopilot)
 
     def _watch(self, now: float) -> LifeState:
@@ -292,7 +309,7 @@ class Pilot:
             return LifeState.PILOT if telemetry.armed else LifeState.PREFLIGHT, why
         if telemetry.armed:
             return self._armed_state(now, autopilot)
-        problem = self._interlocks.why(now) or next(self._problems(autopilot), "")
+        problem = self._interlocks.why(now) or next(self._problems(autopilot, now), "")
         if problem:
             return LifeState.PREFLIGHT, problem
         return LifeState.READY, next(self._orders.missing(now), "arming")
@@ -347,7 +364,7 @@ class Pilot:
             return "" if self._task.restore is None else RESTORED
         return unknown if self._fence.conflict is None else self._fence.conflict
 
-    def _problems(self, autopilot: Autopilot) -> Iterator[str]:
+    def _problems(self, autopilot: Autopilot, now: float) -> Iterator[str]:
         """Yield the preflight checks that fail."""
         telemetry, task = self.heard, self._task
         if self.others:
@@ -374,6 +391,8 @@ class Pilot:
             yield telemetry.refusal
         if task.needs_charge and math.isnan(telemetry.charge):
             yield NO_CHARGE
+        if self._checks_charge and (problem := self._gauge.problem(now)):
+            yield problem
 
     def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:
         """Return the requests to send in a state."""
