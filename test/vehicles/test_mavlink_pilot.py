@@ -376,7 +376,8 @@ def test_parameters_are_requested_until_a_booting_autopilot_answers(kind: Kind) 
     [
         (SimulatedArduPilot, 0x040404FF, "ArduPilot version is 4.4.4, must be 4.5 to 4.7"),
         (SimulatedArduPilot, 0x04080000, "ArduPilot version is 4.8.0, must be 4.5 to 4.7"),
-        (SimulatedPx4, 0x010E03FF, "PX4 version is 1.14.3, must be 1.15 to 1.17"),
+        (SimulatedPx4, 0x010E03FF, "PX4 version is 1.14.3, must be 1.15 to 1.18"),
+        (SimulatedPx4, 0x01130000, "PX4 version is 1.19.0, must be 1.15 to 1.18"),
     ],
 )
 def test_unsupported_version_is_neither_configured_nor_armed(kind: Kind, version: int, why: str) -> None:

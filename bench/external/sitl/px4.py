@@ -26,7 +26,7 @@ QUIET = 0.1  # share of the IMU noise while the motors are off; with all of it P
 
 
 class Px4(Sitl):
-    """PX4 1.15 or 1.16 with its built-in simulator SIH, as a quadrotor."""
+    """PX4 1.15, 1.16 or 1.18 with its built-in simulator SIH, as a quadrotor."""
 
     name, preset, step = "px4", "px4_quad", 0.025
     wander = 1.0

@@ -66,6 +66,7 @@ class Rule:
     least: Callable[[Stated, float], float] | None = None  # in SI, given the other parameter
     other: str = ""  # any name of the parameter on which the least value depends
     limit: float = 0.0  # in SI: the lowest (with `most`) or highest (with `least`) value that the autopilot accepts
+    usual: float | None = None  # the repair of a value beyond `most` or `least`; None: that bound
     instead: str = ""  # advice if no accepted value satisfies the rule
     optional: bool = False  # not every firmware has it
     when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
@@ -208,7 +209,8 @@ def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, oth
         return ParameterFault(name, value, None, expected, rule.why)
     if side * bound < side * rule.limit - TOLERANCE * abs(rule.limit):
         return ParameterFault(name, value, None, expected, f"the autopilot cannot do that; {rule.instead}")
-    return ParameterFault(name, value, _rounded(bound / unit, -side), expected, rule.why)
+    repair = _rounded(bound / unit, -side) if rule.usual is None else rule.usual
+    return ParameterFault(name, value, repair, expected, rule.why)
 
 
 def _rounded(value: float, side: int) -> float:

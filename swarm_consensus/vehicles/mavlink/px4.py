@@ -35,29 +35,34 @@ QUICKEST_S = SHORTEST + NOTICE_S + HOLD_LAG_S  # least sum of silence_s and lag_
 _IDLE = "idle motors must stop by themselves"
 _REFERENCE = f"unless EKF2_HGT_REF has been 0 since the boot, the height follows GNSS; {WANDERS}"
 _RANGE = "the height would follow whatever is below the range finder, and PX4 would understate its error"
+_STICKS = "the pilot could not take over with the sticks"
 _OVERWRITES = "it would overwrite the speed limits"
+_FLIES_BACK = "in HOLD the vehicle would fly back to where it last heard a ground station"
 _WARNING = 4  # MAV_SEVERITY; less severe checks do not prevent arming, except that of the safety switch
-# The arming checks of 1.15 and 1.16 by prefix, without those of other modes and the one for missing setpoints.
+# The arming checks of 1.15 to 1.18 by prefix, without those of other modes and the ones for missing setpoints.
 _CHECKS = {
     "": "above_wind_limits_warning baro_missing baro_no_data cpuload_too_high distance_sensor_invalid "
     "distance_sensor_missing external_modes_unavailable external_modes_unresponsive flight_time_limit "
     "high_wind_warning imu_accel_inconsistent imu_gyro_inconsistent man_control_landing_gear_up mission_failure "
     "navigator_failure_hagl open_drone_id_missing open_drone_id_unhealthy optical_flow_sensor_invalid "
     "optical_sensor_missing parachute_missing parachute_unhealthy power_oc_hipower power_oc_periph "
-    "power_oc_report ram_usage_too_high vtol_fixed_wing_system_failure wind_too_high",
+    "power_oc_report ram_usage_too_high vtol_fixed_wing_system_failure wind_too_high "
+    "companion_computer_temperature_high esc_over_temperature gnss_receiver_no_fix gnss_receiver_offline "
+    "gps_position_divergence motor_overcurrent motor_undercurrent rally_point_missing task_watchdog_present "
+    "traffic_avoidance_missing",
     "accel_": "missing no_data not_calibrated",
     "airspeed_": "invalid no_data too_high",
     "avionics_power_": "high low missing redundancy",
     "battery_": "critical disconnected emergency fault low missing mode preflight_low rem_flight_time_low unhealthy",
-    "escs_": "fault offline telem_missing",
+    "escs_": "fault not_all_armed offline telem_missing",
     "estimator_": "gnss_fault gnss_warning_spoofing heading_not_stable hgt_est_err hgt_not_stable high_accel_bias "
     "high_gyro_bias hor_pos_not_stable hor_vel_not_stable low_position_accuracy mag_fault "
     "mag_interference missing_data nav_failure pos_est_err position_failure_imminent vel_est_err "
-    "vert_vel_not_stable yaw_est_err",
+    "vert_vel_not_stable yaw_est_err gnss_warning_jamming heading_no_source",
     "estimator_gps_": "fix_too_low generic hor_pos_drift_too_high hor_pos_err_too_high hor_speed_drift_too_high "
     "jamming_critical multiple_spoofing_indicated not_fusing num_sats_too_low pdop_too_high "
     "speed_acc_too_low spoofed spoofing_indicated vert_pos_drift_too_high vert_pos_err_too_high "
-    "vert_speed_drift_too_high",
+    "vert_speed_drift_too_high jammed",
     "failure_detector_": "alt arm_esc ext imbalanced_prop motor",
     "gf_": "no_home violation_custom_gf violation_max_alt violation_max_hor_dist",
     "gyro_": "missing no_data not_calibrated",
@@ -66,7 +71,7 @@ _CHECKS = {
     "modes_": "angular_velocity attitude home_position local_alt",
     "rc_": "dz_too_high max_too_high min_too_small trim_too_high trim_too_small",
     "system_": "arm_auth_failed avoidance_not_ready flight_term_active no_global_pos no_home_pos usb_connected "
-    "vtol_in_fw_mode vtol_in_transition",
+    "vtol_in_fw_mode vtol_in_transition uavcan_fw_update_pending",
 }
 _WORDED = {  # checks whose names do not explain them
     "armable_configuration": "COM_ARMABLE is 0",
@@ -74,6 +79,9 @@ _WORDED = {  # checks whose names do not explain them
     "man_control_rtl_engaged": "the return switch is engaged",
     "system_safety_button": "the safety switch is engaged",
     "modes_local_pos": "no position estimate",
+    "modes_offboard_no_attitude": "no attitude estimate",
+    "modes_offboard_no_local_position": "no position estimate",
+    "modes_offboard_no_local_velocity": "no velocity estimate",
     "modes_global_pos": "no global position",
     "rc_dl_no_dllink": "no link to a ground station",
     "failure_detector_roll": "the vehicle is tilted",
@@ -221,7 +229,9 @@ RULES = (
         ),
     ),
     Rule({"COM_OBL_RC_ACT": 1.0}, "the vehicle would not stay where its commands stopped", among=(5, 4)),  # hold, land
-    Rule({"COM_RC_OVERRIDE": 1.0}, "the pilot could not take over with the sticks", among=(3, 2)),
+    # Every version has one of these two. A negative speed turns the takeover off, and 0 lets any jitter take over.
+    Rule({"MAN_OVERRIDE_SPD": 1.0, "COM_RC_OVERRIDE": 1.0}, _STICKS, least=lambda *_: 0.0, usual=1.0),
+    Rule({"COM_RC_OVERRIDE": 1.0}, _STICKS, among=(3, 2), optional=True),  # until 1.17
     Rule({"COM_LOW_BAT_ACT": 1.0}, "the vehicle must land where it is before its battery is empty", among=(2,)),
     Rule(
         {"BAT_CRIT_THR": 1.0},
@@ -230,7 +240,7 @@ RULES = (
         optional=True,
         manual=True,
     ),
-    Rule({"NAV_RCL_ACT": 1.0}, CROSSES, among=(3, 1, 0)),  # land, hold, nothing
+    Rule({"NAV_RCL_ACT": 1.0}, CROSSES, among=(3, 1, 7, 0)),  # land, hold, hold without a failsafe, nothing
     Rule({"NAV_DLL_ACT": 1.0}, CROSSES, among=(0, 1, 3)),
     Rule({"GF_ACTION": 1.0}, CROSSES, among=(2, 5, 1, 0)),  # hold, land, warn, nothing
     Rule({"COM_FLT_TIME_MAX": 1.0}, CROSSES, among=(-1, 0), optional=True),  # no limit
@@ -240,6 +250,11 @@ RULES = (
     Rule({"COM_IMB_PROP_ACT": 1.0}, CROSSES, among=(2, 0, -1), optional=True),  # land, warn, nothing
     Rule({"COM_ACT_FAIL_ACT": 1.0}, CROSSES, among=(2, 1, 0), optional=True),  # land, hold, warn
     Rule({"NAV_TRAFF_AVOID": 1.0}, CROSSES, among=(3, 4, 1, 0), optional=True),  # land, hold, warn, nothing
+    Rule({"COM_ARM_ODID": 1.0}, CROSSES, among=(4, 2, 1, 0), optional=True),  # land, bar arming, warn, nothing
+    Rule({"COM_PARACHUTE": 1.0}, CROSSES, among=(4, 2, 1, 0), optional=True),  # the same
+    Rule({"COM_GNSSLOSS_ACT": 1.0}, CROSSES, among=(2, 0), optional=True),  # land, warn
+    Rule({"NAV_LTR_LAST_DL": 1.0}, _FLIES_BACK, among=(0,), optional=True),
+    Rule({"COM_ARM_ON_BOOT": 1.0}, "the motors would start without an order", among=(0,), optional=True),
     fence("GF_MAX_HOR_DIST", 0, when=("GF_MAX_HOR_DIST",)),
     fence("GF_MAX_VER_DIST", 1, when=("GF_MAX_VER_DIST",)),
     Rule({"NAV_MIN_LTR_ALT": 1.0}, "the vehicle would climb in HOLD", among=(-1, 0), optional=True),
@@ -262,7 +277,7 @@ RULES = (
 PX4 = Autopilot(
     name="PX4",
     number=12,
-    versions=((1, 15), (1, 17)),
+    versions=((1, 15), (1, 18)),
     modes={
         (1, 0): "MANUAL",
         (2, 0): "ALTCTL",
