@@ -57,16 +57,19 @@ class Nav2Stats(msgspec.Struct, frozen=True):
 class GnssTime(msgspec.Struct, frozen=True):
     """The driver's comparison of the robot's clock with GNSS time."""
 
-    error: float  # s, by which the robot's clock is ahead
+    error: float | None  # s, by which the robot's clock is ahead; None: the autopilot sends no GNSS time
     problem: str = ""  # why the driver cannot correct it
 
 
 def gnss_time_of(error: str, problem: str) -> GnssTime | None:
-    """Return the comparison in a driver's report; None unless its error is a finite number."""
+    """Return the comparison in a driver's report; None if it has neither a finite error nor a problem."""
     try:
-        return GnssTime(float(error), problem) if math.isfinite(float(error)) else None
+        seconds = float(error)
     except ValueError:
-        return None
+        seconds = math.nan
+    if math.isfinite(seconds):
+        return GnssTime(seconds, problem)
+    return GnssTime(None, problem) if problem else None
 
 
 class Readiness(msgspec.Struct, frozen=True):

@@ -195,7 +195,7 @@ def _values(reports: Readiness, offset: float | None) -> dict[str, str]:
         values["keys"] = "ok"
     if offset is not None:
         values["clock"] = f"{round(1e3 * offset):+d} ms"
-    if reports.gnss_time is not None:
+    if reports.gnss_time is not None and reports.gnss_time.error is not None:
         values["clock"] = f"{values.get('clock', '')} (GNSS {reports.gnss_time.error:+.3f} s)".strip()
     if reports.odometer is not None:
         values["odometry"] = f"{reports.odometer.rate:.0f} Hz"

@@ -39,7 +39,7 @@ from swarm_consensus.scenario.world import Scenario, top_of
 from swarm_consensus.utilities.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
-from swarm_consensus.vehicles.mavlink.gnss_time import GnssClock
+from swarm_consensus.vehicles.mavlink.gnss_time import MESSAGES, GnssClock
 from swarm_consensus.vehicles.mavlink.link import OBSTACLES, Link, dialect
 from swarm_consensus.vehicles.mavlink.pilot import RESTORED, FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
@@ -113,7 +113,7 @@ class MavlinkNode(DriverNode):
         """Read the autopilot's messages, and publish odometry, scans and battery state."""
         heard = set()
         for message in self._link.poll(now):
-            if message.get_type() == "SYSTEM_TIME":
+            if message.get_type() in MESSAGES:
                 self.gnss_clock.take(message, self._flight.heard, now, time.time() - (self._steady() - now))
             if message.get_type() != OBSTACLES:  # which does not show that the autopilot is alive
                 self._flight.take_message(message, now)
@@ -148,7 +148,9 @@ class MavlinkNode(DriverNode):
             **vehicle_state_to_ros(report.vehicle),
         }
         if (error := self.gnss_clock.error(self._steady())) is not None:
-            values |= {"clock_error_s": f"{error:.3f}", "clock": self.gnss_clock.problem}
+            values["clock_error_s"] = f"{error:.3f}"
+        if error is not None or self.gnss_clock.problem:
+            values["clock"] = self.gnss_clock.problem
         hardware = f"MAVLink system {self._link.system}" if self._link.system else ""
         return vehicle_to_ros(self._robot, report.why, hardware, values)
 

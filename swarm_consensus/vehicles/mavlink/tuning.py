@@ -28,7 +28,9 @@ REFRESH_S = 10.0  # rates are set again, because a ground station on the same li
 POLL_S = 0.2  # between two requests for a heartbeat of PX4, whose own rate is fixed at 1 Hz
 HEARTBEAT, GNSS, ORIGIN, VERSION, CURRENT_MODE = 0, 24, 49, 148, 436
 RATES = {HEARTBEAT: 5, 1: 2, GNSS: 5, 31: 30, 32: 30, ORIGIN: 1, 242: 1, 245: 5}  # Hz, by message number
-PX4_RATES = {GNSS: 10, 141: 10, 245: 10, CURRENT_MODE: 20}  # it thins all streams alike: to a third at 57,600 baud
+# PX4 thins all streams alike: to a third at 57,600 baud. At the receiver's own rate of 5 or 10 Hz, every fix could wait
+# equally long for its turn, which would shift the GNSS time.
+PX4_RATES = {GNSS: 11, 141: 10, 245: 10, CURRENT_MODE: 20}
 STREAMS = {"HEARTBEAT", "SYS_STATUS", "ATTITUDE_QUATERNION", "LOCAL_POSITION_NED", "EXTENDED_SYS_STATE"}
 LATE_S, GONE_S = 0.21, 5.0  # a position that is missing for a time between these has had its rate lowered
 CROWDED, QUEUED_S = 15, 0.15  # other streams give way with fewer attitudes per second, or a longer delay

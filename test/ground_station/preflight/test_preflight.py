@@ -380,3 +380,9 @@ def test_error_against_gnss_time_is_shown_with_the_reason_why_it_is_not_correcte
     assert [each.text for each in problems(measured, orders()[0])] == ["time_socket x takes no GNSS time"]
     assert (True, "clock: +2 ms (GNSS -3.500 s)") in check_list(measured, 0.002, [])
     assert [gnss_time_of(each, "") for each in ("", "nan", "soon")] == [None] * 3
+
+
+def test_autopilot_without_gnss_time_is_named_although_no_error_is_known() -> None:
+    measured = healthy(gnss_time=gnss_time_of("", "time_socket gets no GNSS time"))
+    assert [each.text for each in problems(measured, orders()[0])] == ["time_socket gets no GNSS time"]
+    assert (True, "clock: +2 ms") in check_list(measured, 0.002, [])
