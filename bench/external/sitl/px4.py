@@ -57,7 +57,8 @@ class Px4(Sitl):
         build = Path(named("SWARM_PX4"))
         self._is_1_15 = (build / "etc/init.d-posix/px4-rc.params").exists()
         given = {**({} if self._boots else parameters), "SIH_LOC_H0": ORIGIN.altitude + self.ground}
-        given["EKF2_GPS_DELAY"] = 0.0  # as in SIH. With the default of 110 ms, the estimate leads by that much travel.
+        # SIH has no delay. With the default of 110 ms, the estimate leads by that much travel; 1.18 sets 0 by itself.
+        given["EKF2_GPS_DELAY"] = 0.0
         self._boots, self._beat = self._boots + 1, 0.0
         link = "-r 4000000 -f -m onboard" if gate is None else "-r 4000000 -m minimal"
         link = f"-r {self._baud // 20} -m {self.profile}" if self._baud else link  # PX4's default on a serial port
