@@ -73,14 +73,14 @@ class SimulatedDrone:
         while self._changes and self._changes[-1][0] <= now:
             _, begins, fault = self._changes.pop()
             (self._begin if begins else self._end)(fault, now)
+        if tick_input.charge is not None:  # the world has the section `battery`
+            firmware.charge = min(firmware.charge, tick_input.charge)
         if now >= self._boot_at:
             self._boot_at = math.inf
             firmware.boot(now)
             self._endpoint.reset()
         if self.pilot is None and now >= self._driver_from:
             self.pilot = Pilot(self._task)
-        if tick_input.charge is not None:  # the world has the section `battery`
-            firmware.charge = min(firmware.charge, tick_input.charge)
         east, north, up, x, y, z, w, u, v, climb = state[:10]
         heading = math.atan2(2.0 * (w * z + x * y), 1.0 - 2.0 * (y * y + z * z))
         firmware.sense(now, None if math.isnan(east) else (east, north, up), (u, v, climb), heading, altitude)

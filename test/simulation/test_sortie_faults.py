@@ -139,3 +139,12 @@ def test_a_drone_whose_node_dies_hovers(autopilot: str) -> None:
     stopped = rig.run_to(FAULT_S + 5).position
     assert stopped[2] > 2.0
     assert rig.run_to(FAULT_S + 15).position == pytest.approx(stopped, abs=0.1)
+
+
+@pytest.mark.slow
+def test_robot_learns_the_true_charge_of_a_battery_that_is_half_empty_at_power_on(autopilot: str) -> None:
+    used = {"robot": "a", "kind": "low_battery", "at_s": 0, "charge": 0.5}
+    rig = Rig(site({"autopilot": autopilot, "faults": [used]}))
+    rig.say(armed="disarmed")
+    assert rig.run_to(0.5).told.charge == (1.0 if autopilot == "ardupilot" else 0.5)  # it counts from full
+    assert rig.run_to(10.0).told.charge == pytest.approx(0.5, abs=0.03)  # the driver's tolerance

@@ -229,7 +229,7 @@ RULES = (
         ),
     ),
     Rule({"COM_OBL_RC_ACT": 1.0}, "the vehicle would not stay where its commands stopped", among=(5, 4)),  # hold, land
-    # Every version has one of these two. A negative speed turns the takeover off, and 0 lets any jitter take over.
+    # Every version has one of these two. A negative speed is off; its repair is the default, since 0 reacts to jitter.
     Rule({"MAN_OVERRIDE_SPD": 1.0, "COM_RC_OVERRIDE": 1.0}, _STICKS, least=lambda *_: 0.0, usual=1.0),
     Rule({"COM_RC_OVERRIDE": 1.0}, _STICKS, among=(3, 2), optional=True),  # until 1.17
     Rule({"COM_LOW_BAT_ACT": 1.0}, "the vehicle must land where it is before its battery is empty", among=(2,)),
