@@ -414,10 +414,10 @@ def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:
 
 
 def _import(args: argparse.Namespace) -> int:
-    from swarm_consensus.scenario.maps.crazyflie_files import imported_crazyflies, lists_crazyflies  # noqa: PLC0415
     from swarm_consensus.scenario.maps.dock_files import docks_in, imported_places  # noqa: PLC0415
     from swarm_consensus.scenario.maps.outlines import MapWarning  # noqa: PLC0415
     from swarm_consensus.scenario.maps.worlds import imported, origin_at  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.crazyflie_files import imported_crazyflies, lists_crazyflies  # noqa: PLC0415
     from swarm_consensus.scenario.reading.loading import parse  # noqa: PLC0415
 
     out = None if args.out is None else Path(args.out)

@@ -146,7 +146,9 @@ class Agent:
 
         # Act.
         self.decision = guidance.learn(now, request, step)
-        return self.gated(tracking.command(step, stop, self.decision), now.tick)
+        command = self.gated(tracking.command(step, stop, self.decision), now.tick)
+        tracking.monitor.command(command)
+        return command
 
     def _send(self) -> bytes:
         robot = self.parts

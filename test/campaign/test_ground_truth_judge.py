@@ -68,7 +68,8 @@ class NeverResumes(Agent):
         self.first_tick = tick_input.tick if self.first_tick is None else self.first_tick
         if self.first_tick == 0:
             return output
-        return structs.replace(output, command=STOP, status=replace(output.status, reason=self.reason, active=()))
+        status = replace(output.status, mode="stands", reason=self.reason, active=())
+        return structs.replace(output, command=STOP, status=status)
 
 
 class Creeps(Agent):

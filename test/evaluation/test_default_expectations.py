@@ -64,4 +64,4 @@ def test_users_law_must_end_in_its_own_slots_unless_it_assigns_them():
 
 def test_the_table_of_a_run_without_expectations_shows_its_contacts():
     verdict = sc.Simulation(small_world(expect={}, duration_s=0.2)).run()
-    assert list(table(verdict).columns[0].cells) == ["contacts"]
+    assert list(map(str, table(verdict).columns[0].cells)) == ["contacts"]

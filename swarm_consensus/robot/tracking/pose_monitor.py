@@ -25,7 +25,7 @@ from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S, Off, carried_off
 from swarm_consensus.robot.tracking.pose_jumps import PoseJumps, wrapped
-from swarm_consensus.robot.tracking.unanswered import CERTAIN, FOLLOWS, UnansweredDistance
+from swarm_consensus.robot.tracking.unanswered import FOLLOWS, UnansweredDistance
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.vehicle import LEASH
 from swarm_consensus.utilities.arrays import Vector, norm, spatial
@@ -37,14 +37,13 @@ _RETRY: Final = 1.0
 _HOLDING: Final = 1.5  # for commands that may be within a base's dead band
 _RESPONSE: Final = 0.25  # beyond the dead zone, by which a blocked vehicle shows that it moves
 _PULL: Final = 1.5  # smallest backward step of the pose that counts as a correction
-_FROZEN_IN_FLIGHT: Final = 2.0 * CERTAIN  # weight; unlike wheel odometry, the pose of a flying body never repeats
 _LEAST_SPEED: Final = 0.05  # m/s; slower commands may be within a base's dead band
 _LEAST_TURN: Final = 0.3  # rad/s, likewise
 _STRAIGHT: Final = 0.8  # cosine of the largest angle between a correction and the backward direction
 _FADES: Final = 0.9  # per new pose, of the longest recent interval between two
 
 
-class Stage(IntEnum):
+class BudgetStage(IntEnum):
     FOLLOWS = 0
     PAUSES = 1
     RETRIES = 2
@@ -77,7 +76,10 @@ class _PullBacks:
 
 
 class PoseMonitor:
-    """In each tick, call `update` with the pose, and pass the command through `limited` and to `command`."""
+    """In each tick, call `resume`, `jumps.update`, and `compare` or `suspend`.
+
+    Then pass the tracking controller's command through `limited`, and tell `command` what the gate has let through.
+    """
 
     def __init__(self, config: AgentConfig, shield: Shield) -> None:
         vehicle, speed = config.vehicle, config.roster[config.index].speed
@@ -91,9 +93,9 @@ class PoseMonitor:
         self._least_speed: float = 0.5 * stalled if self._flies else min(_LEAST_SPEED, 0.5 * stalled, GENTLE * speed)
         self._least_turn: float = min(_LEAST_TURN, 0.5 * vehicle.yaw_rate)
         self.jumps = PoseJumps(config, shield)
-        self._travel = UnansweredDistance(vehicle, config.period)
+        self._travel = UnansweredDistance(vehicle, config.period, vehicle.uncertainty)
         self._turn = UnansweredDistance(vehicle, config.period)
-        self._pulls = _PullBacks(_PULL * vehicle.tracking)
+        self._pulls = _PullBacks(_PULL * vehicle.tracking + vehicle.uncertainty)
         self._last: VehiclePose | None = None
         self._linear: Vector = (0.0, 0.0, 0.0)  # m/s, the last command, heading frame
         self._yaw_rate = 0.0  # rad/s
@@ -103,25 +105,25 @@ class PoseMonitor:
         self._since = 0  # tick at which the stage began
         self._shown = 0.0  # m, response since the vehicle was blocked
         self._needed = 0.0  # m, of that response
-        self.stage = Stage.FOLLOWS
+        self.stage = BudgetStage.FOLLOWS
 
     @property
     def is_blocked(self) -> bool:
         """Whether the vehicle has not followed its commands, and has not moved since."""
-        return self.stage is not Stage.FOLLOWS
+        return self.stage is not BudgetStage.FOLLOWS
 
     @property
     def pauses(self) -> bool:
-        return self.stage is Stage.PAUSES
+        return self.stage is BudgetStage.PAUSES
 
     @property
     def has_given_up(self) -> bool:
-        return self.stage is Stage.GIVEN_UP
+        return self.stage is BudgetStage.GIVEN_UP
 
     @property
     def waits(self) -> bool:
         """Whether the pose cannot be believed, so that the vehicle gets no command and its setpoint stays."""
-        return self.stage is Stage.GIVEN_UP or bool(self.jumps.doubt)
+        return self.stage is BudgetStage.GIVEN_UP or bool(self.jumps.doubt)
 
     @property
     def unseen(self) -> float:
@@ -132,7 +134,7 @@ class PoseMonitor:
         """Return why a vehicle that is `away` m from its segment must stop, or None."""
         if doubt := self.jumps.doubt:
             return Off(f"{doubt}: correct its localisation, or order resume if it is right")
-        if self.stage is Stage.GIVEN_UP:
+        if self.stage is BudgetStage.GIVEN_UP:
             repair = "check its localisation" if self._flies else "check its localisation and its wheels"
             return Off(f"its pose does not follow its commands: {repair}, and order resume")
         if self.jumps.has_jumped:
@@ -155,13 +157,13 @@ class PoseMonitor:
         """Take the tick at which the last order to move took effect. It ends only the stops that began before it."""
         if resumed > self.jumps.since:
             self.jumps.confirm()
-        if self.stage is Stage.GIVEN_UP and resumed > self._since:
-            self._enter(Stage.FOLLOWS, resumed)
+        if self.stage is BudgetStage.GIVEN_UP and resumed > self._since:
+            self._enter(BudgetStage.FOLLOWS, resumed)
 
     def compare(self, tick: int, pose: VehiclePose | None, is_low: bool) -> None:
         """Compare a pose with the last command. A multirotor that `is_low` may stand on the ground."""
         last = self._last
-        if pose is None or self.stage is Stage.GIVEN_UP:
+        if pose is None or self.stage is BudgetStage.GIVEN_UP:
             return
         self._last = pose
         if last is None:
@@ -179,8 +181,8 @@ class PoseMonitor:
     def suspend(self, tick: int) -> None:
         """Call this instead of `compare` while the vehicle is not expected to follow its commands."""
         self._last = None
-        if self.stage is not Stage.GIVEN_UP:
-            self._enter(Stage.FOLLOWS, tick)
+        if self.stage is not BudgetStage.GIVEN_UP:
+            self._enter(BudgetStage.FOLLOWS, tick)
 
     def _time_repeats(self, is_frozen: bool) -> None:
         if is_frozen:
@@ -196,18 +198,18 @@ class PoseMonitor:
         cosine, sine = math.cos(last.heading), math.sin(last.heading)
         command = (cosine * forward - sine * left, sine * forward + cosine * left, up)
         (x, y, z), (u, v, w) = pose.position, last.position
-        weight = _FROZEN_IN_FLIGHT if is_frozen else float(norm(forward, left, up) >= self._least_speed)
-        self._travel.add(command, (x - u, y - v, z - w), weight)
+        counts = is_frozen or norm(forward, left, up) >= self._least_speed
+        self._travel.add(command, (x - u, y - v, z - w), is_frozen, counts)
 
     def _add_drive(self, pose: VehiclePose, last: VehiclePose, is_frozen: bool) -> float:
         """Return the size of a correction that shows slipping wheels, m, or 0."""
-        speed, weight = self._linear[0], CERTAIN if is_frozen else 1.0
+        speed = self._linear[0]
         x = pose.position[0] - last.position[0]
         y = pose.position[1] - last.position[1]
         forward = x * math.cos(pose.heading) + y * math.sin(pose.heading)
         turned = wrapped(pose.heading - last.heading)
-        self._travel.add((speed, 0.0, 0.0), (forward, 0.0, 0.0), weight)
-        self._turn.add((self._yaw_rate * self._rim, 0.0, 0.0), (turned * self._rim, 0.0, 0.0), weight)
+        self._travel.add((speed, 0.0, 0.0), (forward, 0.0, 0.0), is_frozen)
+        self._turn.add((self._yaw_rate * self._rim, 0.0, 0.0), (turned * self._rim, 0.0, 0.0), is_frozen)
         if self._travel.response > 0.0:  # a steady yaw rate may only make up for unequal wheels
             self._turn.forgive()
         if self._travel.response > 0.0 or self._turn.response > 0.0:
@@ -221,30 +223,30 @@ class PoseMonitor:
         """Advance the stage by this tick's response and by the size of a correction that shows slip, m."""
         unanswered = max(self._travel.distance, self._turn.distance) / self._bound
         is_slow = not self._flies and self._is_slow(self._linear[0], self._yaw_rate)
-        if self.stage is not Stage.FOLLOWS:
+        if self.stage is not BudgetStage.FOLLOWS:
             self._shown += response
             if self._shown > self._needed:
-                self._enter(Stage.FOLLOWS, tick)
+                self._enter(BudgetStage.FOLLOWS, tick)
                 return
-        if self.stage is Stage.PAUSES:
+        if self.stage is BudgetStage.PAUSES:
             if (tick - self._since) * self._period >= PAUSE_S:
-                self._enter(Stage.GIVEN_UP if self._flies else Stage.RETRIES, tick)
-        elif is_slow and not self._rests and not slip and self.stage is Stage.FOLLOWS:
+                self._enter(BudgetStage.GIVEN_UP if self._flies else BudgetStage.RETRIES, tick)
+        elif is_slow and not self._rests and not slip and self.stage is BudgetStage.FOLLOWS:
             if unanswered > _HOLDING:
                 self._rests = True
-                self._enter(Stage.FOLLOWS, tick)
+                self._enter(BudgetStage.FOLLOWS, tick)
         elif slip or (unanswered > (_RETRY if self.is_blocked else _ATTEMPT) and not self._awaits_pose):
             self._shown = 0.0
             self._needed = max(_RESPONSE * self._bound, 2.0 * slip)
             self._since = tick
-            self.stage = Stage.GIVEN_UP if self.is_blocked else Stage.PAUSES
+            self.stage = BudgetStage.GIVEN_UP if self.is_blocked else BudgetStage.PAUSES
 
     @property
     def _awaits_pose(self) -> bool:
         """Whether the pose repeats, but for no longer than odometry at its rate may."""
         return 0 < self._repeats * self._period <= min(2.0 * self._interval, DEADMAN_S)
 
-    def _enter(self, stage: Stage, tick: int) -> None:
+    def _enter(self, stage: BudgetStage, tick: int) -> None:
         self.stage = stage
         self._since = tick
         self._travel.forgive()

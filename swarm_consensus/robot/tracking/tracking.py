@@ -302,7 +302,6 @@ class VehicleTracking(SetpointFollower):
         turned = self.gaze.turned(command)
         self.blocker = None
         command = command if command is STOP else self._allowed(self.monitor.limited(turned))
-        self.monitor.command(command)
         self.body.response.command(command)
         self._coasting.update(command, 0.0 if pose is None else pose.heading)
         return command

@@ -9,7 +9,8 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector, dot, norm
 
 FOLLOWS: Final = 0.25  # least share of the commanded motion that a vehicle must make
-CERTAIN: Final = 2.0  # weight of a command while the pose repeats exactly, or moves against it; noise does neither
+_CERTAIN: Final = 2.0  # weight of a command while the pose repeats exactly, or moves against it; noise does neither
+_FROZEN_IN_FLIGHT: Final = 4.0  # unlike wheel odometry, the pose of a flying body never repeats
 
 
 def lagged(velocity: Vector, command: Vector, lag: float, braking: float, period: float) -> Vector:
@@ -26,18 +27,23 @@ class UnansweredDistance:
     wide as the tracking error bound, so noise is no response. A rover must move the way that it was commanded. Any
     motion of a multirotor counts, because wind may carry it against its commands.
 
+    A position error of up to `uncertainty`, m, may drift against the motion. Commands therefore count in relation to
+    the sum of both bounds, unless the pose is frozen.
+
     Attributes
     ----------
     response
         The last step of the pose beyond the dead zone, m; negative if a rover has moved against its commands.
     """
 
-    def __init__(self, vehicle: VehicleModel, period: float) -> None:
+    def __init__(self, vehicle: VehicleModel, period: float, uncertainty: float = 0.0) -> None:
         self._period = period
         self._lag: float = vehicle.lag
         self._braking: float = vehicle.braking
         self._flies: bool = vehicle.dims == 3
         self._zone: float = 0.5 * vehicle.tracking  # m, radius of the dead zone
+        self._trust: float = vehicle.tracking / (vehicle.tracking + uncertainty)
+        self._frozen: float = _FROZEN_IN_FLIGHT if self._flies else _CERTAIN
         self._model = STILL  # m/s, the predicted velocity
         self._slack = STILL  # m, from the middle of the dead zone to the pose
         self._owed = STILL  # m
@@ -53,14 +59,15 @@ class UnansweredDistance:
         self._owed = STILL
         self._slack = STILL
 
-    def add(self, command: Vector, step: Vector, weight: float) -> None:
-        """Add one period's command, m/s, with a weight, and the step that the pose has made in that period, m."""
+    def add(self, command: Vector, step: Vector, is_frozen: bool, counts: bool = True) -> None:
+        """Add one period's command, m/s, if it `counts`, and the step that the pose has made in that period, m."""
         self._model = lagged(self._model, command, self._lag, self._braking, self._period)
         due = command if dot(command, command) < dot(self._model, self._model) else self._model
         moved = self._beyond_noise(step)
+        weight = self._frozen if is_frozen else self._trust
         if not self._flies and dot(moved, due) < 0.0:
-            weight = CERTAIN
-        time = weight * self._period if dot(command, self._model) > 0.0 else 0.0
+            weight *= _CERTAIN
+        time = weight * self._period if counts and dot(command, self._model) > 0.0 else 0.0
         x = self._owed[0] + time * due[0]
         y = self._owed[1] + time * due[1]
         z = self._owed[2] + time * due[2]

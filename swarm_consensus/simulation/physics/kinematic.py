@@ -24,7 +24,7 @@ from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
 from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns
 from swarm_consensus.simulation.physics.point_bodies import move_all, point_body, state_all
-from swarm_consensus.simulation.physics.wheel_motors import WheelMotors
+from swarm_consensus.simulation.physics.wheel_motors import WheelGoals
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.utilities.arrays import Array, length
@@ -55,7 +55,7 @@ class KinematicWorld:
         self._footprints = {row: model.footprint for row, model in enumerate(models) if model.footprint is not None}
         self._headings: dict[int, float] = {}  # rad, of these robots at the start of the period
         self._touching: set[tuple[str, str]] = set()
-        self._motors = WheelMotors(models)
+        self._motors = WheelGoals(models)
         self._silence = Silence(models, 1.0 / scenario.control.rate_hz)
         for row, robot in enumerate(robots):
             if self._terrain is not None and robot.joins:

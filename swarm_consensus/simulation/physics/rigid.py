@@ -21,7 +21,7 @@ from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import GEAR_FRICTION, TORQUE, wheel_speeds
 from swarm_consensus.simulation.physics.scenery import Scenery
-from swarm_consensus.simulation.physics.wheel_motors import WheelMotors
+from swarm_consensus.simulation.physics.wheel_motors import WheelGoals
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.utilities.arrays import Array
@@ -98,7 +98,7 @@ class RigidWorld:
         rovers = [row for row, robot in enumerate(robots) if robot.model.dims == 2]
         self._rovers = [row for row in rovers if not (robots[row].model.trails or robots[row].model.footprint)]
         self._trailing = TrailingRovers([row for row in rovers if row not in self._rovers], robots, 1.0 / PHYSICS_HZ)
-        self._motors = WheelMotors([robot.model for robot in robots])
+        self._motors = WheelGoals([robot.model for robot in robots])
         self._silence = Silence([robot.model for robot in robots], 1.0 / rate)
         self._ground = len(robots)
         obstacles = (f"obstacle_{index}" for index in range(len(scenario.obstacles)))

@@ -14,7 +14,7 @@ from swarm_consensus.utilities.arrays import Array
 _ROUNDING = 1e-6  # m/s, far below a motor's resolution
 
 
-class WheelMotors:
+class WheelGoals:
     """Keeps the goal of each wheel. `models` are those of all robots."""
 
     def __init__(self, models: Sequence[VehicleModel]) -> None:

@@ -26,8 +26,8 @@ a drone flies on after its battery has fallen silent:
   origin: docs/flying.md
 a frozen pose is retried without end:
   file: robot/tracking/pose_monitor.py
-  old: Stage.GIVEN_UP if self.is_blocked else Stage.PAUSES
-  new: Stage.PAUSES
+  old: BudgetStage.GIVEN_UP if self.is_blocked else BudgetStage.PAUSES
+  new: BudgetStage.PAUSES
   origin: docs/specification/ros-interface.md
 slow commands creep on a frozen pose:
   file: robot/tracking/pose_monitor.py

@@ -81,7 +81,7 @@ def changes_mode(flight: Flight, told: OdometryMessage) -> OdometryMessage:
     [
         (dies, "odometry stale"),
         (lags, "odometry not used: its stamp is 1.9 s behind this computer's ROS time"),
-        (jumps, "odometry jumped by 0.90 m: stopped until the setpoint is back at the vehicle"),
+        (jumps, "odometry jumped by 0.9 m: correct its localisation, or order resume if it is right"),
         (changes_frame, "odometry not used: it is in frame 'odom', not in 'map', and "),
         (changes_mode, "flown by its pilot in LOITER"),
     ],

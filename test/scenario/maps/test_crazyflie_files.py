@@ -13,8 +13,8 @@ from swarm_consensus.ground_station.fleet.folders import make
 from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.ground_station.fleet.together import launches
 from swarm_consensus.ros.launching.steps import robot_settings
-from swarm_consensus.scenario.maps.crazyflie_files import imported_crazyflies
 from swarm_consensus.scenario.placement import as_placed, place
+from swarm_consensus.scenario.reading.crazyflie_files import imported_crazyflies
 from swarm_consensus.scenario.reading.loading import parse
 
 LAB = """\

@@ -296,7 +296,7 @@ def test_a_robot_holds_until_the_speed_is_settled_and_then_keeps_to_it(orders, a
     assert status.mode == "settling speed"
     assert not status.velocity.any()
     for tick in range(1, 40):
-        status = agent.tick(at(tick)).status
+        status = agent.tick(at(tick, tuple(status.reference))).status  # the vehicle follows its setpoint
     assert status is not None
     assert status.mode == "moving"
     assert np.linalg.norm(status.desired) == pytest.approx(SPEEDS[0].best, abs=1e-6)

@@ -315,11 +315,11 @@ def test_the_goal_of_a_robot_may_be_what_the_swarm_agrees_on(orders: Orders, at:
     agent = Agent(
         orders(systems=(Equipment(EstimatesComponent, (meeting,)),), task=Task("rendezvous", agreed_goal="level"))
     )
-    agent.tick(at(0))
+    response = agent.tick(at(0))
     for tick in range(1, 60):
         values = packed(Values((write(ValueEntry((9.0, 2.0), 1)),)))
         frame = Frame(1, tick, tick, (0.0, 2.0, 1.0), (0.0, 0.0, 0.0), b"\x01", False, (values, *ADMITS))
-        response = agent.tick(at(tick, frames=(encode(frame),)))
+        response = agent.tick(at(tick, tuple(response.status.reference), frames=(encode(frame),)))
     np.testing.assert_allclose(response.status.values[0].value, [9.0, 2.0])
     assert response.status.desired[0] > 0.9  # east at full speed, towards x = 9
     assert response.status.desired[2] == 0.0  # at its own altitude
