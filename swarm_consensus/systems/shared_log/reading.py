@@ -190,8 +190,8 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
 def read_latest(folder: str | Path, robot: str | None = None) -> SharedLog:
     """Read a log as `read_log` does, for a view of its latest state.
 
-    A file does not store which entries are committed, so one robot's folder proves only its snapshot. Entries that
-    the missing voters may have committed therefore count as committed, with a warning.
+    A file does not store which entries are committed, so one robot's folder proves only its snapshot. A warning names
+    the later entries that the missing voters may have committed. They count if the folder has only learners' files.
     """
     log = read_log(folder, robot)
     voters, newest = log.voters, log.newest
@@ -205,15 +205,17 @@ def read_latest(folder: str | Path, robot: str | None = None) -> SharedLog:
             unproven.append(index)
     if not unproven:
         return log
+    has_voter = not voters.isdisjoint(log.saved)
     logger.warning(
         "warning: %s lacks the files of the voters %s, so it does not prove that the entries from %d on were "
-        "committed; they are included. Copy those files into %s, or ask a running robot with --live",
+        "committed; they are %s. Copy those files into %s, or ask a running robot with --live",
         folder,
         ", ".join(sorted(missing)),
         unproven[0],
+        "left out" if has_voter else "included",
         Path(folder) / FOLDER,
     )
-    return replace(log, commits={newest: unproven[-1]})
+    return log if has_voter else replace(log, commits={newest: unproven[-1]})
 
 
 def robots_table(log: SharedLog) -> Table:

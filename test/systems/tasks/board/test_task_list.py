@@ -58,14 +58,14 @@ def store(folder: Path, holds: dict[str, bool]) -> None:
     ("holds", "priority", "missing"),
     [
         ({"d": True}, NEW, "a, b, c"),
-        ({"a": True}, NEW, "b, c"),
-        ({"a": True, "b": False}, NEW, "c"),
+        ({"a": True}, OLD, "b, c"),
+        ({"a": True, "b": False}, OLD, "c"),
         ({"a": True, "b": True}, NEW, ""),
         ({"a": True, "b": False, "c": False, "d": True}, OLD, ""),
     ],
     ids=["learner", "voter", "undecided", "committed", "not committed"],
 )
-def test_list_includes_what_missing_voters_may_have_committed_and_says_so(
+def test_list_warns_of_what_missing_voters_may_have_committed_and_includes_it_for_a_learner(
     holds: dict[str, bool],
     priority: int,
     missing: str,
