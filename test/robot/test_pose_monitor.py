@@ -108,10 +108,11 @@ def freeze(rig: FaultRig, noise: float = 0.0) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("like", "noise", "bounds"), [("turtlebot3", 0.0, 2), ("turtlebot3", 0.001, 4), ("crazyflie", 0.0, 0.5)]
+    ("like", "noise", "bounds"),
+    [("turtlebot3", 0.0, 2), ("turtlebot3", 0.001, 4), ("crazyflie", 0.0, 0.5), ("crazyflie", 0.001, 3)],
 )
 def test_travel_on_a_frozen_pose_has_one_budget(like: str, noise: float, bounds: float) -> None:
-    """That is 1.5 tracking error bounds, 0.5 for a drone, or twice as many with noise; and a lag for each attempt."""
+    """That is 1.5 tracking error bounds, 0.5 for a drone, or 3 with noise; and for a rover the lag of its retry."""
     rig = FaultRig(towards_wall(like, 8, sensors=MOCAP))
     rig.run(4.0)
     vehicle, start = rig.agent.config.vehicle, rig.place.copy()
@@ -131,6 +132,13 @@ def test_robot_goes_on_by_itself_after_a_short_freeze(like: str) -> None:
     assert rig.statuses[-1].reason is Reason.BLOCKED
     rig.change = lambda _: None
     assert rig.run(20.0, until=lambda status: status.reason is Reason.ARRIVED)
+
+
+@pytest.mark.slow
+def test_drone_that_a_gust_holds_in_place_flies_on() -> None:
+    gusts = [{"from_s": 1, "until_s": 9, "push_m_s2": [-2.0, 0.2]}]
+    rig = FaultRig(towards_wall("copter_450", 30, mission={"behaviour": "go_to", "goal_m": [6, 0]}, gusts=gusts))
+    assert rig.run(30.0, until=lambda status: status.reason is Reason.ARRIVED)
 
 
 @pytest.mark.slow

@@ -5,7 +5,7 @@ a distance that the pose does not show. That distance has one budget, in multipl
 
     FOLLOWS --2 bounds--> PAUSES --4 s--> RETRIES --1 bound--> GIVEN_UP --an order to move--> FOLLOWS
 
-A response of the pose leads back from PAUSES and RETRIES. A multirotor does not retry, because it cannot feel its way.
+A response of the pose leads back from PAUSES and RETRIES. A multirotor whose pose repeats exactly does not retry.
 A pose that repeats exactly uses the budget twice as fast (`unanswered`), and four times as fast in flight.
 
 Swapped bodies, a body at the origin and a flipped heading begin with a jump (`pose_jumps`), which stops the vehicle at
@@ -230,7 +230,8 @@ class PoseMonitor:
                 return
         if self.stage is BudgetStage.PAUSES:
             if (tick - self._since) * self._period >= PAUSE_S:
-                self._enter(BudgetStage.GIVEN_UP if self._flies else BudgetStage.RETRIES, tick)
+                is_lost = self._flies and self._repeats > 0  # a gust may have held a multirotor whose pose is alive
+                self._enter(BudgetStage.GIVEN_UP if is_lost else BudgetStage.RETRIES, tick)
         elif is_slow and not self._rests and not slip and self.stage is BudgetStage.FOLLOWS:
             if unanswered > _HOLDING:
                 self._rests = True
