@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +26,7 @@ from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.migration import migrated, safer_if_new, with_cautious_presets
 from swarm_consensus.scenario.reading.stored import STAMP, Purpose, advise, review, warn
 from swarm_consensus.scenario.reading.terrain_file import include_terrain
+from swarm_consensus.scenario.syntax.commas import decimal_commas
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
@@ -136,6 +138,8 @@ def examine(
     use_copies(folder or Path())
     is_new = purpose is Purpose.NEW and version is None
     content, node = read(text, source) if is_new else read_stored(text, source)
+    if is_new and (commas := [*islice(decimal_commas(text, node), PROBLEMS)]):
+        raise InputError(f"{source}: {each}" for each in commas)
     if not judged and isinstance(content, dict):
         content.pop("expect", None)
     if _other_version(content):
