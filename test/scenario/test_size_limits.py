@@ -115,7 +115,20 @@ def test_length_of_a_problem_is_bounded(more: str) -> None:
     assert len(problem) <= limits.PROBLEM_LENGTH + len("x.yaml:  (line 10)")
 
 
-def test_yaml_that_only_pyyaml_accepts_is_read_in_stored_worlds() -> None:
-    stored = "{a:[1], b:{c:}, d: 'e:[', f: http://g}"
+@pytest.mark.parametrize(
+    "stored",
+    [
+        "{a:[1], b:{c:}, d: 'e:[', f: http://g}",
+        "%YAML 1.3\n---\na: 1\n",
+        "%COLOUR red\n---\na: {b:[1]}\n",
+        "a: |\n  \tx\nb: '1'\n",
+        "a: &text >\n  \tx\nb: *text\n",
+    ],
+)
+def test_yaml_that_only_pyyaml_accepts_is_read_in_stored_worlds(stored: str) -> None:
+    assert not text.is_readable(stored)
     assert read_stored(stored, "x.yaml")[0] == yaml.safe_load(stored)
+
+
+def test_a_lone_surrogate_in_a_stored_world_is_replaced() -> None:
     assert read_stored(text.write({"a": "\ud800"}), "x.yaml")[0] == {"a": "\N{REPLACEMENT CHARACTER}"}

@@ -8,28 +8,40 @@ from typing import Any
 
 import yaml
 
-from swarm_consensus.scenario.syntax.text import read
+from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.syntax.text import check_size, is_readable, read
 
-_AFFECTED = re.compile(r":[][{},]|\\u[dD][89a-fA-F]")
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 def read_stored(text: str, source: str) -> tuple[Any, yaml.Node | None]:
     """Return the content and the nodes of a stored world, as `read` does."""
-    return read(in_current_syntax(text), source)
+    try:
+        return read(text, source)
+    except InputError:
+        return read(in_current_syntax(text), source)
 
 
 def in_current_syntax(text: str) -> str:
-    """Return a stored text with a space after the colon of ``{a:[1]}``, and without escaped surrogates.
+    """Return a stored text in a form that libyaml reads, if PyYAML's own parser reads it.
 
-    Comments and layout are kept. JSON writes a character beyond U+FFFF, such as an emoji, as two surrogates.
+    The common cases keep their comments and layout. Any other text is written anew, without its comments.
     """
-    if not _AFFECTED.search(text):
+    if is_readable(text):
         return text
     try:
-        tokens: list[Any] = list(yaml.scan(text.replace("\u00a0", " "), yaml.SafeLoader))
-    except yaml.YAMLError:  # `read` accepts the text as it is, or reports the fault
+        respelt = _respelt(text.replace("\u00a0", " "))
+        return respelt if is_readable(respelt) else _rewritten(respelt)
+    except yaml.YAMLError:  # `read` reports the fault
         return text
+
+
+def _respelt(text: str) -> str:
+    """Return the text with a space after the colon of ``{a:[1]}``, and without escaped surrogates.
+
+    JSON writes a character beyond U+FFFF, such as an emoji, as two surrogates.
+    """
+    tokens: list[Any] = list(yaml.scan(text, yaml.SafeLoader))
     parts = []
     copied = 0
     for token in tokens:
@@ -44,3 +56,15 @@ def in_current_syntax(text: str) -> str:
         parts += [text[copied:start], spelling]
         copied = end
     return "".join([*parts, text[copied:]])
+
+
+def _rewritten(text: str) -> str:
+    """Return the same values as PyYAML writes them, without directives and with block scalars in quotes."""
+    check_size(yaml.parse(text, yaml.SafeLoader))
+    events: list[Any] = list(yaml.parse(text, yaml.SafeLoader))
+    for event in events:
+        if isinstance(event, yaml.DocumentStartEvent):
+            event.version = None
+        elif isinstance(event, yaml.ScalarEvent) and event.style in ("|", ">"):
+            event.style = '"'
+    return str(yaml.emit(events, Dumper=yaml.SafeDumper, allow_unicode=True))

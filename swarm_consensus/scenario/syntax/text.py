@@ -162,6 +162,15 @@ def read(text: str, source: str) -> tuple[Any, yaml.Node | None]:
         raise InputError([f"{source}: " + shortened(f"not YAML that this program reads: {reason}")]) from None
 
 
+def is_readable(text: str) -> bool:
+    """Return whether `read` accepts the syntax and the size of a text."""
+    try:
+        check_size(yaml.parse(text.replace("\u00a0", " "), _Parser))
+    except yaml.YAMLError:
+        return False
+    return True
+
+
 def _advice(error: yaml.MarkedYAMLError, text: str) -> str:
     """Return the repair or the character that libyaml's message leaves out."""
     index = error.problem_mark.index if error.problem_mark else len(text)
