@@ -133,6 +133,8 @@ def test_numbers_are_in_order_and_names_as_they_come(tmp_path, text, names):
         ("uav #1,uav #2", "a # may belong to a field"),
         ("a,b,#N/A", "a # may belong to a field"),
         ("source target\ntarget c", "may be a header or a link"),
+        ("0 1 2\n1 2\n2\n", r"'2' may be a weight or a second neighbour.*\.adjlist \(line 1\)"),
+        ("1,2,3\n2,3,4\n3,4\n", "'3' may be a weight or a second neighbour"),
         ("from,to,weight\na,b,", "the column weight is empty"),
         ("from,to,weight\na,b,1,5", "has 4 fields, must have 3"),
         ("0 1 1\n0 0 1\n1 1 0", r"0 from '1' to '0' and 1 back, must be symmetric \(line 2\)"),
@@ -144,6 +146,11 @@ def test_numbers_are_in_order_and_names_as_they_come(tmp_path, text, names):
 def test_a_file_that_could_be_misread_is_refused(read, text, words):
     with pytest.raises(InputError, match=rf"graph\.txt: .*{words}"):
         read(text)
+
+
+@pytest.mark.parametrize("text", ["0 1 2\n0 2 1", "0 1 2.0\n1 2", "0 1 1\n1 2", "source target weight\n0 1 2\n1 2 1"])
+def test_whole_weights_are_read_if_they_cannot_be_neighbours(read, text):
+    assert len(read(text)) == 2
 
 
 def test_a_directed_or_damaged_file_of_networkx_is_refused(read):

@@ -32,10 +32,30 @@ def read_edge_list(lines: list[GraphLine]) -> ListedGraph:
             links.report(problem, line.number)
         else:
             _add(links, fields, line)
+    if not columns:
+        _refuse_adjacency_list(lines)
     if len(titles) == len(columns) == 2 and not links.nodes.keys().isdisjoint(titles):
         repair = "give a link the weight 1, or use another header, such as src,dst"
         raise InputError([f"line {lines[0].number} may be a header or a link, since it names a node; {repair}"])
     return links
+
+
+def _refuse_adjacency_list(lines: list[GraphLine]) -> None:
+    """Raise `InputError` if each line may list the neighbours of another node, so that its weight is a neighbour."""
+    rows: list[list[str]] = []
+    heads: set[str] = set()
+    for line in lines:
+        fields = line.fields()
+        if fields[0] in heads or len(fields) > 3 or len(set(fields)) < len(fields):
+            return
+        heads.add(fields[0])
+        rows.append(fields)
+    nodes = {name for fields in rows for name in fields[:2]}
+    weighted = [(line.number, fields[2]) for line, fields in zip(lines, rows, strict=True) if len(fields) == 3]
+    if weighted and all(weight in nodes for _, weight in weighted):
+        number, weight = weighted[0]
+        repair = "add the header source,target,weight, or give an adjacency list the suffix .adjlist"
+        raise InputError([f"{spell(weight)} may be a weight or a second neighbour; {repair} (line {number})"])
 
 
 def header_columns(fields: list[str]) -> list[int]:
