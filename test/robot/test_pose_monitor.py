@@ -123,6 +123,24 @@ def test_travel_on_a_frozen_pose_has_one_budget(like: str, noise: float, bounds:
 
 
 @pytest.mark.slow
+def test_jumps_of_a_frozen_pose_do_not_renew_the_budget() -> None:
+    rig = FaultRig(towards_wall("turtlebot3", 8, sensors=MOCAP))
+    rig.run(4.0)
+    vehicle, start = rig.agent.config.vehicle, rig.place.copy()
+    freeze(rig)
+    frozen = rig.change
+
+    def flicker(given: TickInput) -> None:
+        frozen(given)
+        if given.tick % 6 == 0:
+            given.odometry = replace(given.odometry, position=np.zeros(3))
+
+    rig.change = flicker
+    rig.run(20.0)
+    assert math.dist(rig.place, start) <= 2 * vehicle.tracking + vehicle.stopping(RESERVE * vehicle.speed)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("like", ["turtlebot3", "crazyflie"])
 def test_robot_goes_on_by_itself_after_a_short_freeze(like: str) -> None:
     rig = FaultRig(towards_wall(like, 8, sensors=MOCAP, mission={"behaviour": "go_to", "goal_m": [2.5, 0]}))

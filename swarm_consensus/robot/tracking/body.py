@@ -220,7 +220,7 @@ class Body:
             away = self._off_segment(pose.position, head, self._is_grounded(pose.position, control))
         monitor.resume(resumed)
         monitor.jumps.update(tick, pose, away, is_free)
-        if is_free and not (control.carried or self.response.delay or monitor.jumps.doubt):
+        if is_free and not (control.carried or self.response.delay):
             monitor.compare(tick, pose, pose is not None and pose.position[2] < control.floor)
         else:
             monitor.suspend(tick)
@@ -263,7 +263,7 @@ class Body:
         if self._shield.base_case.hold is not None and off > self.traits.tracking + self.traits.lookahead:
             self.begin(pose)  # it gets no command, so somebody has moved it
             head, off, away_by = self._shield.setpoint, 0.0, 0.0
-            self.monitor.jumps.accept()
+            self.monitor.jumps.note_placement()
         before = self.off
         self.off = self.monitor.off(away_by)
         if control.carried:

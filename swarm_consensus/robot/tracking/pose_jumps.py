@@ -23,15 +23,13 @@ def wrapped(angle: float) -> float:
 
 
 class PoseJumps:
-    """Doubts a pose after a jump, until it returns, a scan agrees with the map, or `confirm` is called.
+    """Doubts a pose after a jump, until it returns, a scan agrees with the map, or `believe_pose` is called.
 
     A jump of the position is doubted if it could lead to another robot's pose, if it ends inside another robot, or if
     it ends exactly at the origin, which a restarted base and a motion-capture system that has lost the body report.
 
     Attributes
     ----------
-    doubt
-        What has happened, while the pose is in doubt; else ''.
     has_jumped
         The position has made such a jump, and the vehicle has not been near its setpoint since.
     """
@@ -51,22 +49,28 @@ class PoseJumps:
         self._turning = 0.0  # rad/s, bound on the yaw rate by the recent commands
         self._could_turn = 0.0  # rad, since the last change of the heading
         self._turned = 0.0  # rad, sum of the jumps of the heading that are in doubt
-        self._moved = ""  # the jump of the position that is in doubt
+        self._doubts_position = False
+        self._position_text = ""  # describes the last jump of the position
         self.since = 0  # tick of the last jump
         self.has_jumped = False
 
     @property
-    def doubt(self) -> str:
-        return self._moved or (f"its heading jumped by {abs(self._turned):.1f} rad" if self._turned else "")
+    def is_in_doubt(self) -> bool:
+        return self._doubts_position or self._turned != 0.0
 
-    def confirm(self) -> None:
-        """Believe the present pose."""
-        self._moved = ""
+    @property
+    def description(self) -> str:
+        """The jump for which the pose `is_in_doubt`."""
+        return self._position_text if self._doubts_position else f"its heading jumped by {abs(self._turned):.1f} rad"
+
+    def believe_pose(self) -> None:
+        """End the doubt about the present position and heading."""
+        self._doubts_position = False
         self._turned = 0.0
 
-    def accept(self) -> None:
+    def note_placement(self) -> None:
         """Forget a jump of the position, because the setpoint was put at the vehicle."""
-        self._moved = ""
+        self._doubts_position = False
         self.has_jumped = False
 
     def note_turn(self, yaw_rate: float) -> None:
@@ -85,10 +89,10 @@ class PoseJumps:
         if last is not None:
             self._check_heading(wrapped(pose.heading - last.heading), follows)
             self._check_position(pose.position, last.position, away, follows)
-        if self._match is not None and (self._moved or self._turned):
+        if self._match is not None and self.is_in_doubt:
             for scan in self._shield.filter.perception.newest:
                 if scan.time >= self.since * self._period and self._match.confirms(scan):
-                    self.confirm()
+                    self.believe_pose()
 
     def _check_heading(self, turned: float, follows: bool) -> None:
         if abs(turned) > _TURN + self._could_turn:
@@ -103,12 +107,14 @@ class PoseJumps:
         if away > self._reach and step > self._reach:
             place = self._impossible(position)
             if place or (follows and min(step, away + self._reach) > self._farthest):
-                self._moved = f"odometry jumped by {step:.1f} m{place}"
+                self._doubts_position = True
+                self._position_text = f"odometry jumped by {step:.1f} m{place}"
                 self.since = self._tick
                 self.has_jumped = True
                 return
-        if self.has_jumped and away <= 0.5 * self._farthest and not (self._moved and self._impossible(position)):
-            self._moved = ""
+        has_returned = self.has_jumped and away <= 0.5 * self._farthest
+        if has_returned and not (self._doubts_position and self._impossible(position)):
+            self._doubts_position = False
             self.has_jumped = False
 
     def _impossible(self, position: Vector) -> str:

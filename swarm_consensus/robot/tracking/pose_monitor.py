@@ -123,17 +123,19 @@ class PoseMonitor:
     @property
     def waits(self) -> bool:
         """Whether the pose cannot be believed, so that the vehicle gets no command and its setpoint stays."""
-        return self.stage is BudgetStage.GIVEN_UP or bool(self.jumps.doubt)
+        return self.stage is BudgetStage.GIVEN_UP or self.jumps.is_in_doubt
 
     @property
     def unseen(self) -> float:
         """How far the vehicle may have moved without its pose, m."""
-        return _ATTEMPT * self._bound if self.is_blocked else 0.0
+        if not self.is_blocked:
+            return 0.0
+        return (_ATTEMPT if self.pauses else _ATTEMPT + _RETRY) * self._bound
 
     def off(self, away: float) -> Off | None:
         """Return why a vehicle that is `away` m from its segment must stop, or None."""
-        if doubt := self.jumps.doubt:
-            return Off(f"{doubt}: correct its localisation, or order resume if it is right")
+        if self.jumps.is_in_doubt:
+            return Off(f"{self.jumps.description}: correct its localisation, or order resume if it is right")
         if self.stage is BudgetStage.GIVEN_UP:
             repair = "check its localisation" if self._flies else "check its localisation and its wheels"
             return Off(f"its pose does not follow its commands: {repair}, and order resume")
@@ -156,13 +158,16 @@ class PoseMonitor:
     def resume(self, resumed: int) -> None:
         """Take the tick at which the last order to move took effect. It ends only the stops that began before it."""
         if resumed > self.jumps.since:
-            self.jumps.confirm()
+            self.jumps.believe_pose()
         if self.stage is BudgetStage.GIVEN_UP and resumed > self._since:
             self._enter(BudgetStage.FOLLOWS, resumed)
 
     def compare(self, tick: int, pose: VehiclePose | None, is_low: bool) -> None:
         """Compare a pose with the last command. A multirotor that `is_low` may stand on the ground."""
         last = self._last
+        if self.jumps.is_in_doubt:  # the vehicle gets no command, and a jump is no response that renews the budget
+            self._last = None
+            return
         if pose is None or self.stage is BudgetStage.GIVEN_UP:
             return
         self._last = pose
