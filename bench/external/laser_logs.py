@@ -31,7 +31,7 @@ from rich.table import Table
 
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.rules.scans.perception import Perception
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario import Radio, Robot, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import agent_configs

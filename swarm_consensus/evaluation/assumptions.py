@@ -20,8 +20,8 @@ from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
 from swarm_consensus.robot.messages import LifeState, Status
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.body.shape import BodyShape, outline_at
-from swarm_consensus.safety.body.station import free_margin
+from swarm_consensus.safety.rules.rovers.body.shape import BodyShape, outline_at
+from swarm_consensus.safety.rules.rovers.body.station import free_margin
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY, SPARE

@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.body.shape import distances_to
+from swarm_consensus.safety.rules.rovers.body.shape import distances_to
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.pedestrians import Crowd

@@ -10,8 +10,8 @@ import shapely
 
 from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.evaluation.speeds import fastest_speed
-from swarm_consensus.safety.body.shape import BodyShape
-from swarm_consensus.safety.corridor import SPEED, ApproachCorridor
+from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
+from swarm_consensus.safety.rules.rovers.corridor import SPEED, ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot

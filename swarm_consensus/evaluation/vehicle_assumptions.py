@@ -11,7 +11,7 @@ import shapely
 from swarm_consensus.evaluation.breaches import Breach, BreachLog
 from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.body.shape import HEADING_ERROR
+from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR
 from swarm_consensus.safety.vehicle import LIFT, VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot

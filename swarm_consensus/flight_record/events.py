@@ -19,8 +19,8 @@ from msgspec import Meta, Raw
 from swarm_consensus import __version__, compiled
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.robot.identity import Trust
+from swarm_consensus.robot.life.local_orders import LocalOrder
 from swarm_consensus.robot.messages import Goal, Status, TickInput, VelocityCommand
-from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.scenario.roster import MOST_ROBOTS
 

@@ -19,9 +19,9 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.life.local_orders import LocalOrder
 from swarm_consensus.robot.messages import Goal, TickInput, TickOutput
 from swarm_consensus.robot.plugins.component import Subscriber, Switch
-from swarm_consensus.robot.sortie.local_orders import LocalOrder
 
 _Result = TypeVar("_Result")
 _NOTHING = Raw(encode(None))

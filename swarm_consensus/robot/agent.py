@@ -12,11 +12,11 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.life.local_orders import LocalOrder
 from swarm_consensus.robot.messages import STOP, LifeState, Motors, Odometry, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.plugins.component import Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.roles import role_of
-from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.status import status_of
 from swarm_consensus.robot.stops import first_stop
 from swarm_consensus.robot.tick_context import TickContext, TickDecision

@@ -9,15 +9,15 @@ from typing import Any
 from swarm_consensus.graph.schedule import GraphSchedule
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.network.frame import ROOM
-from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
+from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig, Zone
-from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.teammate_model import TeammateModel
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
 

@@ -16,8 +16,8 @@ import msgspec
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.controller import ControllerState
-from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.override import Override
+from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.utilities.arrays import Array
 
 Steer: TypeAlias = Callable[[Situation], Override | None]

@@ -12,7 +12,7 @@ import numpy as np
 
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.utilities.arrays import Array, Vector
 

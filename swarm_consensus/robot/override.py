@@ -6,8 +6,8 @@ import msgspec
 
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.messages import VelocityCommand
-from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 
 
 class LawOutput(msgspec.Struct, frozen=True):

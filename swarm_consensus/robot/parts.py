@@ -7,29 +7,29 @@ from functools import partial
 from typing import Any, cast
 
 from swarm_consensus.robot.active_orders import ActiveOrders
-from swarm_consensus.robot.admission.near_zone_store import NearZoneStore
 from swarm_consensus.robot.admission.silence_store import SilenceStore
 from swarm_consensus.robot.admission.start_up import admission_for
-from swarm_consensus.robot.admission.territory_store import load_territories, save_territories
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.guidance.excursions import ExcursionControl
 from swarm_consensus.robot.guidance.guidance import MotionGuidance
-from swarm_consensus.robot.guidance.site_exit import SiteExit
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.intents import Intents
+from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.radio.transceiver import Transceiver
-from swarm_consensus.robot.site_switch import SiteSwitch
-from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.tracking import VehicleTracking
+from swarm_consensus.rovers.site_exit import SiteExit
+from swarm_consensus.rovers.site_switch import SiteSwitch
 from swarm_consensus.safety.clearances import turning_clearance, wall_clearance
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.shield import Shield
-from swarm_consensus.safety.territories import Territories
+from swarm_consensus.scanners.near_zone_store import NearZoneStore
+from swarm_consensus.territories.excursions import ExcursionControl
+from swarm_consensus.territories.store import load_territories, save_territories
 
 
 def is_updated(config: AgentConfig) -> bool:

@@ -10,7 +10,7 @@ from swarm_consensus.robot.messages import MOVING, LifeState, SpeedRule, Status,
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.safety.territory import ClaimStage
 
 _COMPUTER = "running as a computer"

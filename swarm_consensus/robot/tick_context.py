@@ -10,7 +10,7 @@ from swarm_consensus.robot.messages import ExternalInput, LawStep, Odometry, Tic
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array, Point, Vector
 

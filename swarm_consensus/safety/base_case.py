@@ -16,10 +16,10 @@ from typing import Final
 from swarm_consensus.safety.clearances import CLEARANCE, turning_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.filter import SafetyFilter
+from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.terrain import ground_at
-from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.territory import footprint
 from swarm_consensus.safety.vehicle import LEASH, LIFT
 from swarm_consensus.utilities.arrays import Vector, norm

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.safety.body.shape import NOISE, STEERING, BodyShape
 from swarm_consensus.safety.config import SafetyConfig, sight_room
-from swarm_consensus.safety.corridor import overrun
+from swarm_consensus.safety.rules.rovers.body.shape import NOISE, STEERING, BodyShape
+from swarm_consensus.safety.rules.rovers.corridor import overrun
 
 CLEARANCE: Final = 0.02  # m, between a wall and a body at its tracking error bound
 

@@ -6,10 +6,10 @@ import math
 from dataclasses import dataclass
 from typing import Final
 
-from swarm_consensus.safety.corridor import ApproachCorridor
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.teammate_model import TeammateModel
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
 

@@ -10,7 +10,6 @@ from typing import Any, Final
 import numpy as np
 
 from swarm_consensus.network.frame import ROBOTS
-from swarm_consensus.safety.body.rule import BodyRule
 from swarm_consensus.safety.clearances import (
     CLEARANCE,
     corridor_clearance,
@@ -21,21 +20,22 @@ from swarm_consensus.safety.clearances import (
 )
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.corridor import CorridorRule
 from swarm_consensus.safety.cylinder import keep_outside
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import FreeSpace
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.sensing.outline import UNSEEN, FreeOutline
-from swarm_consensus.safety.sensing.perception import Perception
-from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.rules.flight.terrain import GroundRule
+from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
+from swarm_consensus.safety.rules.rovers.corridor import CorridorRule
+from swarm_consensus.safety.rules.rovers.speed_limits import COMMAND
+from swarm_consensus.safety.rules.rovers.teammates.floor import own_floor
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.scans.outline import UNSEEN, FreeOutline
+from swarm_consensus.safety.rules.scans.perception import Perception
+from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.speed_limits import COMMAND
-from swarm_consensus.safety.teammates.floor import own_floor
-from swarm_consensus.safety.teammates.rule import TeammateRule
-from swarm_consensus.safety.terrain import GroundRule
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.safety.walls import WallPiece

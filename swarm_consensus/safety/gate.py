@@ -11,10 +11,10 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from swarm_consensus.safety.body.rule import BodyRule
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.speed_limits import SpeedLimits
-from swarm_consensus.safety.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
+from swarm_consensus.safety.rules.rovers.speed_limits import SpeedLimits
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.utilities.arrays import Vector, norm
 

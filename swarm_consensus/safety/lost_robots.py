@@ -12,7 +12,7 @@ from swarm_consensus.safety.advertisements import Advertisements
 from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
 from swarm_consensus.safety.liveness import Liveness
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.safety.vehicle import LIFT
 from swarm_consensus.utilities.arrays import Vector
 

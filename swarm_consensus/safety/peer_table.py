@@ -28,13 +28,13 @@ from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.lost_robots import LostRobots
 from swarm_consensus.safety.margins import Margins
-from swarm_consensus.safety.pairing import Pairing
+from swarm_consensus.safety.rules.rovers.teammates.pairing import Pairing
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
 from swarm_consensus.utilities.arrays import Array, Vector
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.sight.links import MappedSight
+    from swarm_consensus.safety.rules.sight.links import MappedSight
 
 
 _NOISE: Final = 0.05  # m
@@ -462,6 +462,6 @@ class PeerTable:
 
 
 def _sight(config: SafetyConfig, peers: PeerTable) -> MappedSight:
-    from swarm_consensus.safety.sight.links import MappedSight  # noqa: PLC0415 - most walls let the radio pass
+    from swarm_consensus.safety.rules.sight.links import MappedSight  # noqa: PLC0415 - most walls let the radio pass
 
     return MappedSight(config, peers)

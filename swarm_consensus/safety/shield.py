@@ -19,7 +19,6 @@ from typing import Final
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.safety.base_case import BaseCase
-from swarm_consensus.safety.blind_landing import BlindLanding
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints, FilterResult
 from swarm_consensus.safety.filter import Closed, SafetyFilter
@@ -27,10 +26,11 @@ from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.lost_robots import is_grounded
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
-from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.rules.flight.blind_landing import BlindLanding
+from swarm_consensus.safety.rules.rovers.zones import ZoneRule
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
-from swarm_consensus.safety.zones import ZoneRule
 from swarm_consensus.utilities.arrays import Vector, norm
 
 STILL: Vector = (0.0, 0.0, 0.0)  # not Final: mypyc miscompiles a final tuple of floats

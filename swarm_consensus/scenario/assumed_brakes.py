@@ -13,7 +13,7 @@ from typing import Final
 
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.presets import CAUTIOUS, presets
-from swarm_consensus.safety.body.shape import BodyShape
+from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest

@@ -13,13 +13,13 @@ from swarm_consensus.motion.planning.passage import passages_of
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
-from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
+from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
-from swarm_consensus.safety.teammate_model import TeammateModel
+from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.dead_spots import teammates_of

@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.network.access_points import AccessPoints
-from swarm_consensus.safety.teammate_model import TeammateModel, ratio_of, shape_of, window_of
+from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel, ratio_of, shape_of, window_of
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import blocking

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from typing import Any
 
-from swarm_consensus.robot.destination import Destination
-from swarm_consensus.safety.corridor import ApproachCorridor
+from swarm_consensus.rovers.destination import Destination
+from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace
 from swarm_consensus.scenario.limits import PROBLEMS

@@ -8,7 +8,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.robot.vehicle import takeoff_altitude
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import models_of

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.body.shape import corners_at
+from swarm_consensus.safety.rules.rovers.body.shape import corners_at
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import is_present, is_temporary, roof_of

@@ -19,18 +19,18 @@ from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.motion.planning.budget import PER_TICK
 from swarm_consensus.network.frame import pack_ids
-from swarm_consensus.robot.guidance.excursions import ExcursionControl
-from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.run import run_record
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
-from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.territory import Border, ClaimStage, Territory, rings_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.territories.excursions import ExcursionControl
+from swarm_consensus.territories.shapes import TerritoryShapes
 
 pytestmark = pytest.mark.slow
 RATE, ZERO = 10, np.zeros(3)

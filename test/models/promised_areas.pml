@@ -1,7 +1,7 @@
 /* The promised areas of one robot, the subject, as two observers rely on them. Any two of the three are a quorum.
  *
- * Abstracts: swarm_consensus.safety.promised_areas.PromisedAreas.update
- * Abstracts: swarm_consensus.safety.promised_areas.PromisedAreas.area_of
+ * Abstracts: swarm_consensus.safety.rules.rovers.teammates.promised_areas.PromisedAreas.update
+ * Abstracts: swarm_consensus.safety.rules.rovers.teammates.promised_areas.PromisedAreas.area_of
  * Abstracts: swarm_consensus.safety.lease.Lease.is_located
  *
  * Any frame may be lost, and the subject may restart at any time. Time is unbounded, because ages saturate. Not

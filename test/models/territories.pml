@@ -1,11 +1,11 @@
 /* Two of three robots claim the same space: they never both hold it.
  *
- * Abstracts: swarm_consensus.safety.territories.Territories.claim
- * Abstracts: swarm_consensus.safety.territories.Territories.release
- * Abstracts: swarm_consensus.safety.territories.Territories.update
- * Abstracts: swarm_consensus.safety.territories.Territories.obstacles
- * Abstracts: swarm_consensus.safety.territory_table.TerritoryTable.hear
- * Abstracts: swarm_consensus.safety.territory_table.TerritoryTable.store
+ * Abstracts: swarm_consensus.safety.rules.territories.rule.Territories.claim
+ * Abstracts: swarm_consensus.safety.rules.territories.rule.Territories.release
+ * Abstracts: swarm_consensus.safety.rules.territories.rule.Territories.update
+ * Abstracts: swarm_consensus.safety.rules.territories.rule.Territories.obstacles
+ * Abstracts: swarm_consensus.safety.rules.territories.table.TerritoryTable.hear
+ * Abstracts: swarm_consensus.safety.rules.territories.table.TerritoryTable.store
  *
  * Any frame may be lost, any write may take any time, and any robot may restart. Robot 0 may claim twice.
  * Not modelled: relayed grants, ordinary robots near a border, narrowing, operators and lost disks.

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.life.life_cycle import LifeCycle, LifeCycleInputs
 from swarm_consensus.robot.messages import LifeState
-from swarm_consensus.robot.sortie.life_cycle import LifeCycle, LifeCycleInputs
 
 RATE = 10
 READY, PREFLIGHT, FLYING = LifeState.READY, LifeState.PREFLIGHT, LifeState.IN_SWARM

@@ -4,8 +4,8 @@ import math
 
 import numpy as np
 
-from swarm_consensus.robot.guidance.backing_out import BackingOut
-from swarm_consensus.safety.teammates.hiding_places import HidingPlace
+from swarm_consensus.rovers.backing_out import BackingOut
+from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlace
 
 
 class Aisle:

@@ -23,7 +23,7 @@ from swarm_consensus.flight_record.recorder import FlightRecorder
 from swarm_consensus.flight_record.replay import replay
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.controller import ControllerAction
-from swarm_consensus.robot.guidance.delegation import STATION_RETRY_S
+from swarm_consensus.rovers.delegation import STATION_RETRY_S
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run

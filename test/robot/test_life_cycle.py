@@ -11,9 +11,9 @@ from hypothesis.stateful import RuleBasedStateMachine, precondition, rule, run_s
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
+from swarm_consensus.robot.life.life_cycle import ARM_VALID_S
+from swarm_consensus.robot.life.local_orders import FILE, may_rejoin
 from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, VehicleState
-from swarm_consensus.robot.sortie.life_cycle import ARM_VALID_S
-from swarm_consensus.robot.sortie.local_orders import FILE, may_rejoin
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

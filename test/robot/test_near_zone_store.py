@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from swarm_consensus import PreferredVelocity
-from swarm_consensus.robot.admission.near_zone_store import FILE
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.scanners.near_zone_store import FILE
 
 pytestmark = pytest.mark.slow
 PALLET = {"polygon_m": [[2.2, -0.4], [2.6, -0.4], [2.6, 0.4], [2.2, 0.4]], "known": False}

@@ -9,12 +9,12 @@ import pytest
 import shapely
 from yard_rig import EPOCH, RATE, Yard, yard
 
+from swarm_consensus.flight.landing_site import LandingSite
 from swarm_consensus.robot.admission.notices import Word, pack_notice
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
-from swarm_consensus.robot.sortie.landing_site import LandingSite
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.clearances import parking_clearance, wall_clearance
 from swarm_consensus.safety.obstacles import Prism

@@ -16,9 +16,9 @@ from swarm_consensus.network.frame import message_in
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.safety.sensing.perception import Perception
-from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.sensing.shared_views import SharedViews
+from swarm_consensus.safety.rules.scans.perception import Perception
+from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.rules.scans.shared_views import SharedViews
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.rays import Fan

@@ -6,7 +6,7 @@ from small_world import small_world
 
 from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.budget import PER_TICK
-from swarm_consensus.robot.guidance.territory_shapes import TerritoryShapes
+from swarm_consensus.territories.shapes import TerritoryShapes
 
 STARTS = {"a": [1.2, 0], "b": [-1.2, 0], "c": [0, 1.5]}
 REFUSALS = 3

@@ -10,8 +10,8 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, Trail, Trails, pack_ids
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
-from swarm_consensus.safety.territories import Territories
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 

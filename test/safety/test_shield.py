@@ -206,7 +206,7 @@ def test_only_the_tick_steps_the_shield_and_only_the_vehicles_monitor_resets_it(
     assert not [name for name in callers if name.startswith("_")]
     assert callers["step"] == callers["supervise"] == {"robot/agent.py"}
     assert callers["reset"] == callers["occupy"] == callers["leave_column"] == {"robot/tracking/body.py"}
-    assert callers["land"] == {"robot/sortie/control.py"}
+    assert callers["land"] == {"robot/life/control.py"}
 
 
 @pytest.mark.slow

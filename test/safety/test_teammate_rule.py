@@ -15,10 +15,10 @@ from two_halls import box
 from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.sensing.scan import Scan
-from swarm_consensus.safety.teammates.floor import GAP, TeammateFloor
-from swarm_consensus.safety.teammates.hiding_places import HidingPlaces, may_be_cleared
-from swarm_consensus.safety.teammates.path_length import PathLength
+from swarm_consensus.safety.rules.rovers.teammates.floor import GAP, TeammateFloor
+from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlaces, may_be_cleared
+from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
+from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

@@ -23,16 +23,16 @@ from small_world import small_world
 import swarm_consensus as sc
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.network.frame import message_in
-from swarm_consensus.robot.admission.territory_store import FILE, load_territories, save_territories
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.rules.territories.table import TerritoryTable
 from swarm_consensus.safety.territory import CORNERS, ClaimStage, Territory, rings_of
-from swarm_consensus.safety.territory_table import TerritoryTable
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import distances, place
+from swarm_consensus.territories.store import FILE, load_territories, save_territories
 
 RANGE, APART_S = 4.0, 45.0
 STARTS = {"a": [1.2, 0], "b": [-1.2, 0], "c": [0, 1.5]}

@@ -11,8 +11,8 @@ from mavlink_crew import STEP, Crew
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
+from swarm_consensus.robot.life import life_cycle
 from swarm_consensus.robot.messages import LifeState, Odometry, TickInput
-from swarm_consensus.robot.sortie import life_cycle
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

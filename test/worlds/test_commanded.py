@@ -14,8 +14,8 @@ from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.life.arming import Arming
 from swarm_consensus.robot.messages import Odometry, Status
-from swarm_consensus.robot.sortie.arming import Arming
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.disks import Disks

@@ -13,7 +13,7 @@ from experiments.rectangles import AMR, BLIND, END_LIDARS, FRONT, NarrowSite, dr
 from site_updates import settle
 
 from swarm_consensus import Simulation
-from swarm_consensus.robot.guidance.docking import _course_error
+from swarm_consensus.rovers.docking import _course_error
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario.checks.places import station_notes

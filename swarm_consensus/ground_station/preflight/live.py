@@ -10,8 +10,8 @@ from swarm_consensus.ground_station.preflight.checks import Problem
 from swarm_consensus.ground_station.preflight.readiness import Readiness
 from swarm_consensus.ground_station.preflight.report import check_list, clock_offsets, swarm_problems
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.life.life_cycle import ON_GROUND
 from swarm_consensus.robot.messages import LifeState, Status
-from swarm_consensus.robot.sortie.life_cycle import ON_GROUND
 
 AT_ONCE = 8  # robots that measure at the same time
 AGAIN_S = 5.0  # from a robot's report until it is asked again

@@ -10,17 +10,17 @@ import shapely
 
 from swarm_consensus.motion.planning.free_space import walls_of
 from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
-from swarm_consensus.safety.body.shape import STEERING, BodyShape
 from swarm_consensus.safety.clearances import turning_clearance, uses_passages, wall_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
+from swarm_consensus.safety.rules.rovers.body.shape import STEERING, BodyShape
 from swarm_consensus.utilities.arrays import Array
 
 
 def scan_margin(config: SafetyConfig) -> float:
     """Return how much nearer than its true surface a wall appears in the outline of free space, m.
 
-    A wall at the range r leaves (r - e)(1 - g) free (`safety.sensing.view`), and that must be the `wall_clearance`.
+    A wall at the range r leaves (r - e)(1 - g) free (`safety.rules.scans.view`), and that must be the `wall_clearance`.
     """
     clearance, margin = wall_clearance(config), 0.0
     for scanner in config.vehicle.scanners:

@@ -15,7 +15,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.safety.config import Zone
-from swarm_consensus.safety.speed_limits import CRUISE
+from swarm_consensus.safety.rules.rovers.speed_limits import CRUISE
 from swarm_consensus.utilities.arrays import Array, length
 
 ACROSS: Final = 0.05  # m by which a path that crosses a one-way lane may run against it

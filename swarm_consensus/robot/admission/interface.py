@@ -8,13 +8,13 @@ from typing import Final
 from msgspec import Raw
 
 from swarm_consensus.network.decoded_frame import DecodedFrame
+from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.rules.scans.perception import Perception
 
 LEAVING: Final = Hold(Reason.LEFT, "shutting down")
 

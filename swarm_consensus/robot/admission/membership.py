@@ -27,7 +27,7 @@ from swarm_consensus.safety.clearances import CLEARANCE, parking_clearance
 from swarm_consensus.safety.ledger import NEWCOMER, Ledger, Place, Seat, Stage
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.sensing.overhang import shows
+from swarm_consensus.safety.rules.scans.overhang import shows
 from swarm_consensus.utilities.receipts import Receipt, is_durable
 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s

@@ -17,10 +17,10 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
-from swarm_consensus.robot.tracking.scan_match import CONTRADICTED, ScanMatch, is_evidence
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.sensing.scan import Scan
+from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.scanners.scan_match import CONTRADICTED, ScanMatch, is_evidence
 from swarm_consensus.utilities.arrays import Vector
 
 _NOISE: Final = 0.1  # m or rad

@@ -17,15 +17,15 @@ from swarm_consensus.robot.admission.roll_call import TOPIC, RollCall
 from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
 from swarm_consensus.safety.config import start_tolerance
 from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.sensing.perception import Perception
+from swarm_consensus.safety.rules.scans.perception import Perception
 from swarm_consensus.utilities.arrays import Vector
 
 _IGNORED: Final = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)"

@@ -7,17 +7,14 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from swarm_consensus.flight.airspace import Airspace
+from swarm_consensus.flight.ground_avoidance import over_ground
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.guidance.airspace import Airspace
 from swarm_consensus.robot.guidance.arbiter import MotionArbiter
-from swarm_consensus.robot.guidance.dead_spots import DeadSpotPilot
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
-from swarm_consensus.robot.guidance.docking import leaving
-from swarm_consensus.robot.guidance.excursions import RETURNING, ExcursionControl
-from swarm_consensus.robot.guidance.ground_avoidance import over_ground
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.guidance.sources import (
     ExcursionReturn,
@@ -29,6 +26,7 @@ from swarm_consensus.robot.guidance.sources import (
     StandingBase,
 )
 from swarm_consensus.robot.intents import Intents, Source
+from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.messages import LawStep, VelocityCommand
 from swarm_consensus.robot.override import LawOutput
 from swarm_consensus.robot.peers.neighbours import Neighbours
@@ -36,24 +34,26 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.robot.tracking.following import VehiclePose, eased
 from swarm_consensus.robot.tracking.pass_through import PassThrough
 from swarm_consensus.robot.tracking.tracking import STALLED, VehicleTracking
 from swarm_consensus.robot.vehicle import within_vertical_limits
+from swarm_consensus.rovers.dead_spots import DeadSpotPilot
+from swarm_consensus.rovers.docking import leaving
 from swarm_consensus.safety.constraints import TOLERANCE, Constraints
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ActiveStop, Hold, Reason
+from swarm_consensus.safety.rules.rovers.teammates.rule import TEAMMATES
 from swarm_consensus.safety.shield import STILL, MotionRequest, Shield, ShieldStep
-from swarm_consensus.safety.teammates.rule import TEAMMATES
+from swarm_consensus.territories.excursions import RETURNING, ExcursionControl
 from swarm_consensus.utilities.arrays import Vector, norm, spatial
 from swarm_consensus.utilities.plugins import PluginError
 
 if TYPE_CHECKING:
-    from swarm_consensus.robot.guidance.delegation import Delegation
-    from swarm_consensus.robot.guidance.passage_pilot import PassagePilot
+    from swarm_consensus.rovers.delegation import Delegation
+    from swarm_consensus.rovers.passage_pilot import PassagePilot
 
 _FASTEST_LAW: Final = 1e6  # m/s, in a `LawStep`; the records of a diverging law must not overflow
 _STRAYED: Final = Limit("strayed")
@@ -114,7 +114,7 @@ class MotionGuidance:
         self._pass_through = PassThrough(config, tracking.body.traits)
         self._pilot: PassagePilot | None = None
         if shield.filter.body is not None and shield.filter.body.uses_passages:
-            from swarm_consensus.robot.guidance import passage_pilot  # noqa: PLC0415 - round robots start without it
+            from swarm_consensus.rovers import passage_pilot  # noqa: PLC0415 - round robots start without it
 
             self._pilot = passage_pilot.PassagePilot(config, shield.filter.body)
         self._delegation: Delegation | None = None  # None without an external controller
@@ -137,7 +137,7 @@ class MotionGuidance:
         """Update the geofence and, once the start pose has passed its check, the path planner and the systems."""
         self._geofence.look(self._shield.setpoint, self._shield.tail)
         if self._delegation is None and now.external is not None and now.external.controller is not None:
-            from swarm_consensus.robot.guidance import delegation  # noqa: PLC0415 - few robots have one
+            from swarm_consensus.rovers import delegation  # noqa: PLC0415 - few robots have one
 
             self._delegation = delegation.Delegation(
                 self._config, self._shield, self._intents, self._planner, self.mission

@@ -7,23 +7,23 @@ import math
 import numpy as np
 from msgspec.structs import replace
 
+from swarm_consensus.flight.airspace import Airspace
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.guidance.airspace import Airspace
-from swarm_consensus.robot.guidance.excursions import ExcursionControl
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import context_of, whole
 from swarm_consensus.robot.planning.navigation import PathPlanner
-from swarm_consensus.robot.sortie.control import SortieControl
 from swarm_consensus.robot.vehicle import SINKING
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.territories.excursions import ExcursionControl
 from swarm_consensus.utilities.arrays import Vector, norm
 
 

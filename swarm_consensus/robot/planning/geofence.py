@@ -17,7 +17,7 @@ import shapely
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.obstacles import Enclosure, FreeSpace
-from swarm_consensus.safety.terrain import GroundRule, Terrain
+from swarm_consensus.safety.rules.flight.terrain import GroundRule, Terrain
 from swarm_consensus.utilities.arrays import Array, Vector
 
 DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims

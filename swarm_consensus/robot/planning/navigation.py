@@ -34,7 +34,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.clearances import parking_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, convex_pieces
-from swarm_consensus.safety.zones import zone_clearance
+from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import Work
 

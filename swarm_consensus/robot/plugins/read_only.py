@@ -25,9 +25,9 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import PROTECTED_FILES, Disk
 from swarm_consensus.robot.energy import EnergyState
 from swarm_consensus.robot.intents import Intents
+from swarm_consensus.robot.life import local_orders
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.robot.sortie import local_orders
 from swarm_consensus.utilities.receipts import Receipt
 
 _METHODS: Final = {  # that a view offers, by the name of the class

@@ -17,13 +17,13 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.site_switch import SiteSwitch
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.site_switch import SiteSwitch
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.promised_areas import PromisedAreas
-from swarm_consensus.safety.territories import Territories
-from swarm_consensus.safety.zones import ZoneRule
+from swarm_consensus.safety.rules.rovers.teammates.promised_areas import PromisedAreas
+from swarm_consensus.safety.rules.rovers.zones import ZoneRule
+from swarm_consensus.safety.rules.territories.rule import Territories
 
 _UNSET: Any = None
 

@@ -26,14 +26,14 @@ from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
-from swarm_consensus.safety.pairing import TOPIC as PAIRING
-from swarm_consensus.safety.promised_areas import TOPIC as AREA
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.sensing.people import PeopleLimit
-from swarm_consensus.safety.sensing.shared_views import TOPIC as VIEW
+from swarm_consensus.safety.rules.rovers.teammates.pairing import TOPIC as PAIRING
+from swarm_consensus.safety.rules.rovers.teammates.promised_areas import TOPIC as AREA
+from swarm_consensus.safety.rules.scans.people import PeopleLimit
+from swarm_consensus.safety.rules.scans.shared_views import TOPIC as VIEW
+from swarm_consensus.safety.rules.territories.rule import Territories
+from swarm_consensus.safety.rules.territories.table import DIGEST, ENTRIES
 from swarm_consensus.safety.shield import Shield
-from swarm_consensus.safety.territories import Territories
-from swarm_consensus.safety.territory_table import DIGEST, ENTRIES
 
 _FORMAT: Final[bytes] = FRAME + bytes([COMPACT])
 # Compiled code would look these up in every frame.

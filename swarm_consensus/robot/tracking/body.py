@@ -22,9 +22,9 @@ from swarm_consensus.robot.tracking.pose_monitor import PoseMonitor
 from swarm_consensus.robot.tracking.reported_error import ReportedError
 from swarm_consensus.robot.tracking.response_monitor import ResponseMonitor
 from swarm_consensus.safety.clearances import turning_clearance
+from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.obstacles import Enclosure
 from swarm_consensus.safety.shield import STILL, Shield
-from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.safety.tracking_monitor import GRAIN, TrackingMonitor, max_extra_error
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import LIFT

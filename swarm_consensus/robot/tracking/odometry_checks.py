@@ -9,9 +9,9 @@ from typing import Final
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import Traits, VehiclePose, heading_of
-from swarm_consensus.safety.body.momentum import OLDEST_ODOMETRY_S
 from swarm_consensus.safety.config import start_tolerance
-from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.safety.ground import ground_at
+from swarm_consensus.safety.rules.rovers.body.momentum import OLDEST_ODOMETRY_S
 from swarm_consensus.safety.tracking_monitor import farthest
 from swarm_consensus.utilities.arrays import Array, norm, spatial
 

@@ -8,10 +8,10 @@ from typing import Final
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
-from swarm_consensus.robot.tracking.scan_match import ScanMatch
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.scanners.scan_match import ScanMatch
 from swarm_consensus.utilities.arrays import Vector, norm
 
 _TURN: Final = 0.25 * math.pi  # rad; the tracking controller steers a smaller error of the heading out

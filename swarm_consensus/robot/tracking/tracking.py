@@ -27,7 +27,7 @@ from swarm_consensus.robot.tracking.pose_monitor import GENTLE
 from swarm_consensus.safety.constraints import FilterResult
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import ALONE, ActiveStop, Hold, Reason
-from swarm_consensus.safety.sensing.outline import UNSEEN
+from swarm_consensus.safety.rules.scans.outline import UNSEEN
 from swarm_consensus.safety.shield import STILL, SetpointFollower, Shield, ShieldStep
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel

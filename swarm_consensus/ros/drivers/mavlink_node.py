@@ -31,8 +31,8 @@ from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import TEXTS
 from swarm_consensus.ros.reach import ON_BOARD
+from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.terrain import ground_at
 from swarm_consensus.scenario.roster import is_listed
 from swarm_consensus.scenario.terrain import band_of, takeoff_height, terrain_of
 from swarm_consensus.scenario.world import Scenario, top_of

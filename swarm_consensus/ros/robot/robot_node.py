@@ -77,6 +77,7 @@ from swarm_consensus.robot.admission.membership import LEAVE_S
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.life.local_orders import LocalOrder
 from swarm_consensus.robot.messages import (
     STOP,
     ControllerReport,
@@ -87,7 +88,6 @@ from swarm_consensus.robot.messages import (
     TickOutput,
     VelocityCommand,
 )
-from swarm_consensus.robot.sortie.local_orders import LocalOrder
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.ros.confinement import node_session

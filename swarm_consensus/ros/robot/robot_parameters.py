@@ -26,7 +26,7 @@ from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.identity import Sealing, Secrets, Trust
-from swarm_consensus.robot.sortie.local_orders import may_rejoin
+from swarm_consensus.robot.life.local_orders import may_rejoin
 from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.assumed_brakes import on_hardware

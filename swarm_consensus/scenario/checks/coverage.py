@@ -10,8 +10,8 @@ import numpy as np
 import shapely
 
 from swarm_consensus.network.access_points import AccessPoints
+from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import zone_clearance
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import free_regions
 from swarm_consensus.scenario.dead_spots import are_covered, movers

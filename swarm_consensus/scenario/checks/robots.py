@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
-from swarm_consensus.safety.body.shape import HEADING_ERROR, NOISE
+from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE
 from swarm_consensus.safety.vehicle import LEASH, VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems

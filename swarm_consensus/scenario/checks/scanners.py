@@ -11,7 +11,7 @@ import shapely
 from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.sensing.scan import masked_beams
+from swarm_consensus.safety.rules.scans.scan import masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Robot, Scanner, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems
@@ -84,7 +84,7 @@ def _mask_problems(path: str, scanner: ScannerModel) -> Iterator[str]:
 
 
 def _reach_problems(path: str, scanner: ScannerModel, needed: float) -> Iterator[str]:
-    """Report a scanner that cannot show `needed` m to be free, by the formula of `safety.sensing.view`."""
+    """Report a scanner that cannot show `needed` m to be free, by the formula of `safety.rules.scans.view`."""
     step = blank_scan(scanner).angle_increment
     slit = 1e-9 if scanner.wide_beams else step
     why = f"so the vehicle cannot move: it needs {needed:.2f} m"

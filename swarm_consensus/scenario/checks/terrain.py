@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.terrain import SPARE, GroundRule, Terrain
+from swarm_consensus.safety.rules.flight.terrain import SPARE, GroundRule, Terrain
 from swarm_consensus.scenario import Robot, Scenario, TerrainGrid
 from swarm_consensus.scenario.limits import TERRAIN_POINTS
 from swarm_consensus.scenario.models import model_of, models_of, pace_of

@@ -9,7 +9,7 @@ from functools import partial
 import shapely
 
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.zones import zone_clearance
+from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.scenario import Scenario, ZoneSpec
 from swarm_consensus.scenario.checks.fields import angle_problems, unknown_problems, until_problems
 from swarm_consensus.scenario.checks.paths import start_of

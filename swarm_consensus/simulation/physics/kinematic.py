@@ -15,8 +15,8 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.safety.body.shape import outline_at
-from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.safety.ground import ground_at
+from swarm_consensus.safety.rules.rovers.body.shape import outline_at
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.terrain import levelled, terrain_of

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import Response, RoverResponse
 from swarm_consensus.simulation.physics.wind import GustDisplacement, Wind

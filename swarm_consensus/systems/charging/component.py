@@ -19,12 +19,12 @@ from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.admission.taken_out import taken_out
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.trip import Trip, TripOutcome
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims

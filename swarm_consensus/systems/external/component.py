@@ -16,7 +16,6 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.robot.guidance.trip import Trip, TripOutcome
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import STOP, ExternalInput, Goal, VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import context_of
@@ -24,6 +23,7 @@ from swarm_consensus.robot.plugins.component import Override, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.rovers.trip import Trip, TripOutcome
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario.basics import LARGEST

@@ -22,11 +22,11 @@ from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.guidance.facing import turning_to
 from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.facing import turning_to
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level

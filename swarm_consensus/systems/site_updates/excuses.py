@@ -7,7 +7,7 @@ from swarm_consensus.robot.admission.taken_out import taken_out
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.robot.site_switch import has_same_floor, opens_parking
+from swarm_consensus.rovers.site_switch import has_same_floor, opens_parking
 from swarm_consensus.safety.lease import Lease
 from swarm_consensus.safety.ledger import Ledger, Stage
 

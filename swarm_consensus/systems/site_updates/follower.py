@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.site_switch import SiteSwitch
+from swarm_consensus.rovers.site_switch import SiteSwitch
 from swarm_consensus.systems.site_updates.library import SiteLibrary
 from swarm_consensus.systems.site_updates.machine import SiteMachine, UpdateStage
 from swarm_consensus.systems.site_updates.store import SiteStore, StoredSites, StoredVersion

@@ -13,7 +13,7 @@ from swarm_consensus.network.manifest import BundleFault
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.failures import described
 from swarm_consensus.robot.plugins.read_only import freeze_site
-from swarm_consensus.robot.site_switch import joint_config
+from swarm_consensus.rovers.site_switch import joint_config
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, placed_roster

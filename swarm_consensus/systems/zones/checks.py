@@ -14,8 +14,8 @@ from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.safety.zones import zone_clearance
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import SiteConfig, start_of
 from swarm_consensus.scenario.models import model_of

@@ -22,12 +22,12 @@ from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.network.kinds import DOOR, PacketHandler
 from swarm_consensus.robot.devices import EXECUTOR, Devices
-from swarm_consensus.robot.guidance.facing import turning_to
 from swarm_consensus.robot.planning.behaviour_target import behaviour_target
 from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent, VelocityConstraint
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.facing import turning_to
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
 from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach

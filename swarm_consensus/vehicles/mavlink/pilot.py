@@ -31,7 +31,8 @@ from typing import Any
 import shapely
 
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
-from swarm_consensus.safety.terrain import Terrain, ground_at
+from swarm_consensus.safety.ground import ground_at
+from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT, FULL_VOLTAGE

@@ -20,8 +20,8 @@ from swarm_consensus.ground_station.preflight.checks import problems, reason_to_
 from swarm_consensus.ground_station.preflight.readiness import Readiness
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
+from swarm_consensus.robot.life.local_orders import may_rejoin
 from swarm_consensus.robot.messages import Odometry, TickInput
-from swarm_consensus.robot.sortie.local_orders import may_rejoin
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.scenario.configuration import agent_configs

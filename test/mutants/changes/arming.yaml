@@ -1,12 +1,12 @@
 # Arming after a power-on, and orders without a log.
 an arm from before the power-on starts a robot:
-  file: robot/sortie/local_orders.py
+  file: robot/life/local_orders.py
   old: ' and given >= record.disarmed_at'
   new: ''
   origin: docs/specification/trust.md
   guarantee: S10
 a power-on forgets a local disarm:
-  file: robot/sortie/local_orders.py
+  file: robot/life/local_orders.py
   old: stops.armed = False
   new: pass
   origin: docs/specification/trust.md

@@ -1,12 +1,12 @@
 # Bug fixes, reverted.
 an unstored release hides its territory:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: (*self.table.entries.values(), *self.table.latest.values())
   new: self.table.latest.values()
   origin: reverts 268a0c87
   guarantee: S14
 a territory dates from its claim:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: stage=ClaimStage.HELD, tick=self._tick,
   new: stage=ClaimStage.HELD,
   origin: reverts eb13eed7
@@ -36,7 +36,7 @@ a returned fix is trusted at once:
   new: telemetry.has_fix
   origin: reverts 7c6069b8
 a drone in failsafe hovers for ever:
-  file: robot/sortie/fault_timers.py
+  file: robot/life/fault_timers.py
   old: 'if self._failsafe_ticks > _FAILSAFE_S * self._config.rate:'
   new: 'if False:'
   origin: reverts dfb32c5e
@@ -113,12 +113,12 @@ any picture beside a lane replaces its own:
   new: '>= self.enough)).any())'
   origin: the rule for the edge of a closed space
 a drone does not wait for a battery change:
-  file: robot/sortie/fault_timers.py
+  file: robot/life/fault_timers.py
   old: self.expects_battery_change and may_hover
   new: 'False'
   origin: the survey search, seed 24
 a return times out during a radio outage:
-  file: robot/sortie/landing.py
+  file: flight/landing.py
   old: not inputs.drained and (cut_off
   new: inputs.forced is Descent.NONE and (cut_off
   origin: the survey search, seed 102
@@ -158,7 +158,7 @@ the recorder keeps answers from between two calls:
   new: 'if False:'
   origin: the replay of a delivery on real nodes
 a landing ends with its cause:
-  file: robot/sortie/control.py
+  file: robot/life/control.py
   old: (life.descent is Descent.NONE and not life.released)
   new: life.descent is Descent.NONE
   origin: the survey search, seed 523
@@ -168,7 +168,7 @@ a path cannot end in the region of a lost drone:
   new: if len(point) > 1 or not
   origin: the survey search, seed 256
 a take-off ignores where a lost drone may be:
-  file: robot/sortie/control.py
+  file: robot/life/control.py
   old: contact[robot] + unsure -
   new: contact[robot] -
   origin: the survey search, seed 313

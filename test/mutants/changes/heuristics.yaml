@@ -26,22 +26,22 @@ linked robots pass a wall on both sides:
   new: 'if True:'
   origin: docs/specification/design.md
 drones do not keep right:
-  file: robot/guidance/airspace.py
+  file: flight/airspace.py
   old: turn = max(turn, bearing + tangent)
   new: turn = 0.0
   origin: docs/specification/design.md
 stacked drones keep their altitude:
-  file: robot/guidance/airspace.py
+  file: flight/airspace.py
   old: 'if not side:'
   new: 'if True:'
   origin: docs/specification/design.md
 unheard rovers give each other no berth:
-  file: robot/guidance/dead_spots.py
+  file: rovers/dead_spots.py
   old: return -side * min(max(lack, 0.0), _MOST + outward, _SIDEWAYS)
   new: return 0.0
   origin: docs/specification/design.md
 unheard rovers do not back out:
-  file: robot/guidance/backing_out.py
+  file: rovers/backing_out.py
   old: self.goal = next((place for point, place in tried if _is_open(paths, point, place)), None)
   new: self.goal = None
   origin: docs/specification/design.md
@@ -95,12 +95,12 @@ a stalled holder keeps its lease:
   new: ' or '
   origin: docs/specification/design.md
 patience runs during the turn of another robot:
-  file: robot/guidance/destination_queue.py
+  file: rovers/destination_queue.py
   old: is_held_up and self._is_in_use(context)
   new: 'False'
   origin: docs/specification/traffic.md
 rovers do not line up at a station:
-  file: robot/guidance/destination_queue.py
+  file: rovers/destination_queue.py
   old: self._keep_back(context) if corridor is None else self._line_up(context, corridor)
   new: '0'
   origin: docs/specification/traffic.md
@@ -110,7 +110,7 @@ an idle rover parks in the way into a station:
   new: 'if False:'
   origin: docs/specification/traffic.md
 a robot drives by itself the path that its controller has aborted:
-  file: robot/guidance/delegation.py
+  file: rovers/delegation.py
   old: is_refused = self._failure is not None and self._failure.goal.action is ControllerAction.FOLLOW
   new: is_refused = False
   origin: docs/specification/nav2.md

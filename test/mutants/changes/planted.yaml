@@ -239,37 +239,37 @@ any copy is recovered:
   origin: test/systems/shared_log/test_fleet_log.py
   guarantee: S3
 a link through walls has any length:
-  file: safety/sight/links.py
+  file: safety/rules/sight/links.py
   old: '        if lengths:'
   new: '        if False:'
   origin: test/safety/test_links_through_walls.py
   guarantee: S1
 every link through walls counts as short:
-  file: safety/sight/links.py
+  file: safety/rules/sight/links.py
   old: return bool(places.far[robot] + places.rho_running[robot] + self.step <= self._length(robot, radio_range))
   new: return True
   origin: test/safety/test_links_through_walls.py
   guarantee: S1
 a link crosses one wall at most:
-  file: safety/sight/links.py
+  file: safety/rules/sight/links.py
   old: 0.0)[:count]
   new: '0.0)[: min(count, 1)]'
   origin: test/safety/test_links_through_walls.py
   guarantee: S1
 unmapped walls have no fallback:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: for normal, gap in rows]
   new: for normal, gap in rows if gap > 0.0]
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 unmapped walls have no certificate:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: for normal, gap in rows]
   new: for normal, gap in rows if gap == 0.0]
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 a link among unmapped walls trusts old data:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -278,7 +278,7 @@ a link among unmapped walls trusts old data:
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 a link among unmapped walls ignores the tail:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -287,7 +287,7 @@ a link among unmapped walls ignores the tail:
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 wall cells are points:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -296,7 +296,7 @@ wall cells are points:
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 the ends of a link have more room:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -369,13 +369,13 @@ a link ignores the tails:
   origin: test/safety/test_segment_distances.py
   guarantee: S1
 line of sight trusts old data:
-  file: safety/sight/__init__.py
+  file: safety/rules/sight/__init__.py
   old: self._pairs(own, others[link], uncertainty[link]
   new: self._pairs(own, others[link], 0.0 * uncertainty[link]
   origin: test/safety/test_sight.py
   guarantee: S1
 line of sight ignores the tails:
-  file: safety/sight/__init__.py
+  file: safety/rules/sight/__init__.py
   old: |2-
             if tails is None:
                 return Pairs
@@ -391,25 +391,25 @@ the wall margin shrinks at once:
   origin: test/safety/test_wall_margin.py
   guarantee: S2
 a timeout frees a territory:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: 'if self.holds and robot != self._own:'
   new: 'if robot != self._own and (self.holds or peers.lease.last[robot] < self._tick - self._config.lost_after):'
   origin: test/support/experiments/excursions.py
   guarantee: S14
 a claim holds without a grant:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: own is stored and self._is_known(tick) and
   new: own is stored and
   origin: test/support/experiments/excursions.py
   guarantee: S14
 a claim ignores other claims:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: found = [each.robot for each in claims if each.shape.intersects(shape)]
   new: found = []
   origin: test/support/experiments/excursions.py
   guarantee: S14
 a claim ignores robots inside it:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: found.append(robot)
   new: pass
   origin: test/support/experiments/excursions.py
@@ -521,19 +521,19 @@ the driver retries after a refusal:
   origin: test/vehicles/test_cancelled_orders.py
   guarantee: S10
 the robot keeps a cancelled order:
-  file: robot/sortie/life_cycle.py
+  file: robot/life/life_cycle.py
   old: return self._cancelled is not None and (given is None or given <= self._cancelled)
   new: return False
   origin: test/vehicles/test_cancelled_orders.py
   guarantee: S10
 an order to arm lasts for two minutes:
-  file: robot/sortie/life_cycle.py
+  file: robot/life/life_cycle.py
   old: round(ARM_VALID_S * rate)
   new: round(120.0 * rate)
   origin: test/vehicles/test_cancelled_orders.py
   guarantee: S10
 a drone arms at its boot:
-  file: robot/sortie/life_cycle.py
+  file: robot/life/life_cycle.py
   old: |-
     self.motors = "disarmed"
             self.hold = inputs.unfit or
@@ -570,13 +570,13 @@ a former task holder keeps its execution:
   origin: test/support/experiments/task_runs.py
   guarantee: actions run once
 an invalid beam counts as free:
-  file: safety/sensing/scan.py
+  file: safety/rules/scans/scan.py
   old: ranges[ranges >= most] = math.inf
   new: ranges[~(ranges < most)] = math.inf
   origin: test/support/experiments/unmapped_obstacles.py
   guarantee: S11
 an old scan stays current:
-  file: safety/sensing/perception.py
+  file: safety/rules/scans/perception.py
   old: 'if self._errors[scanner] or not -1.0 < now - self._times[scanner] <= self._timeouts[scanner]:'
   new: 'if self._errors[scanner] or self._times[scanner] == -math.inf:'
   origin: test/support/experiments/unmapped_obstacles.py
@@ -587,7 +587,7 @@ scans constrain nothing:
   origin: test/support/experiments/unmapped_obstacles.py
   guarantee: S11
 shared views hide the shadows:
-  file: safety/sensing/shared_views.py
+  file: safety/rules/scans/shared_views.py
   old: '[outside, cut.difference(clear), clear.boundary.difference(mine.polygon())]'
   new: '[clear.boundary.difference(mine.polygon())]'
   origin: test/support/experiments/people.py

@@ -7,7 +7,7 @@ random 1.01:
                     self.put(robot, replace(seat, pending=True))
   origin: drawn with seed 1
 random 1.02:
-  file: safety/territory_table.py
+  file: safety/rules/territories/table.py
   old: |2
                 self._digest = msgspec.msgpack.encode(blake2b(data, digest_size=8).digest())
   new: |2
@@ -23,7 +23,7 @@ random 1.03:
             into.add(0.0, 1.0, -gap.side, 0.0, 0.0, limit)
   origin: drawn with seed 1
 random 1.04:
-  file: safety/sensing/memory.py
+  file: safety/rules/scans/memory.py
   old: |2
                 if len(self._thin) <= _MOST_POINTS and self._thin[key][3] >= view.time:
   new: |2
@@ -35,7 +35,7 @@ random 1.05:
   new: max(last, self._boot) + self._length - 2)
   origin: drawn with seed 1
 random 1.06:
-  file: safety/sight/pairs.py
+  file: safety/rules/sight/pairs.py
   old: |2
                 touches = np.abs(wrapped(middle - self.cone)) <= self.width + half
   new: |2
@@ -50,7 +50,7 @@ random 1.07:
                     self._setpoint = (x + period * u, y + period * v, z + (period / w))
   origin: drawn with seed 1
 random 1.08:
-  file: safety/sight/cells.py
+  file: safety/rules/sight/cells.py
   old: |2
         return cells[(along >= first - link.step) & (along <= max(length, tail.real) + link.rho - last)]
   new: |2
@@ -64,7 +64,7 @@ random 1.09:
                 self.offset = (0.0, 1.0, 0.0)
   origin: drawn with seed 1
 random 1.10:
-  file: safety/sensing/shared_views.py
+  file: safety/rules/scans/shared_views.py
   old: |2
             if vehicle.dims == 3 or max(model.min_range, scan.range_min) + math.hypot(*model.position) > vehicle.radius:
   new: |2
@@ -85,7 +85,7 @@ random 1.12:
                 into.add(0.0, 0.0, (1.0), 0.0, self._gain * max(low, 0.0), _LOWEST)
   origin: drawn with seed 1
 random 1.13:
-  file: robot/sortie/control.py
+  file: robot/life/control.py
   old: |2
             if started and (disarmed is not None or self._arming.stage != "armed"):
   new: |2

@@ -30,7 +30,7 @@ unacknowledged travel is not limited:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a drone without a radio travels any distance:
-  file: safety/blind_landing.py
+  file: safety/rules/flight/blind_landing.py
   old: share = min(share, self.spare / (across * self._ahead))
   new: pass
   origin: docs/specification/guarantees.md
@@ -114,49 +114,49 @@ a different world file is accepted:
   origin: docs/specification/guarantees.md
   guarantee: world files
 thin obstacles between beams are ignored:
-  file: safety/sensing/view.py
+  file: safety/rules/scans/view.py
   old: min(nearest, width / slit)
   new: nearest
   origin: docs/specification/guarantees.md
   guarantee: S11
 people do not walk:
-  file: safety/sensing/people.py
+  file: safety/rules/scans/people.py
   old: 'self._walk: float = people.walking_speed'
   new: 'self._walk: float = 0.0'
   origin: docs/specification/guarantees.md
   guarantee: S12
 the view of a teammate is not shrunk:
-  file: safety/sensing/shared_views.py
+  file: safety/rules/scans/shared_views.py
   old: buffer(-self._margin(mine, each),
   new: buffer(0.0,
   origin: docs/specification/guarantees.md
   guarantee: S12
 a border constrains nothing:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: border.keep(into, peers.here, segment, clearance, horizon, gain)
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S14
 a territory grows by narrowing:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: ' and own.shape.covers(entry.shape)'
   new: ''
   origin: docs/specification/guarantees.md
   guarantee: S14
 a holder moves before its release is known:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: 'if peers.is_confined and not (self.holds and self._own in self.borders):'
   new: 'if False:'
   origin: docs/specification/guarantees.md
   guarantee: S14
 frames with unknown territories are used:
-  file: safety/territory_table.py
+  file: safety/rules/territories/table.py
   old: return not digest or digest in self._past
   new: return True
   origin: docs/specification/guarantees.md
   guarantee: S14
 a return place constrains nothing:
-  file: safety/territories.py
+  file: safety/rules/territories/rule.py
   old: 'for entry in () if self.holds else self.keeps:'
   new: 'for entry in ():'
   origin: docs/specification/guarantees.md
@@ -216,7 +216,7 @@ one liar too few is trimmed:
   origin: docs/specification/guarantees.md
   guarantee: S8
 an order from before the landing arms a drone:
-  file: robot/sortie/life_cycle.py
+  file: robot/life/life_cycle.py
   old: |-
     self._spent = tick
                 self._flown = True
@@ -406,25 +406,25 @@ the gate passes any speed:
   origin: docs/specification/guarantees.md
   guarantee: shield
 a restart presumes the near zone free:
-  file: robot/admission/near_zone_store.py
+  file: scanners/near_zone_store.py
   old: perception.presume_zones(is_free=False)
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S11
 a robot goes on before its mark is durable:
-  file: robot/admission/near_zone_store.py
+  file: scanners/near_zone_store.py
   old: perception.stop(_STORING)
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S11
 any resume confirms the near zone:
-  file: robot/admission/near_zone_store.py
+  file: scanners/near_zone_store.py
   old: tick if is_advised else None
   new: tick
   origin: docs/specification/guarantees.md
   guarantee: S11
 a remembered scan has no margin across its beams:
-  file: safety/sensing/perception.py
+  file: safety/rules/scans/perception.py
   old: 'if wide is scan:'
   new: 'if False:'
   origin: docs/specification/guarantees.md
@@ -437,13 +437,13 @@ a placement ignores borders:
   origin: docs/specification/guarantees.md
   guarantee: S14
 a rover may land blind:
-  file: safety/blind_landing.py
+  file: safety/rules/flight/blind_landing.py
   old: ' and self._flies'
   new: ''
   origin: docs/specification/guarantees.md
   guarantee: motion lease
 the upper drone does not wait for the lower:
-  file: robot/sortie/landing.py
+  file: flight/landing.py
   old: height / _SLOWEST if is_second else 0.0
   new: '0.0'
   origin: docs/specification/guarantees.md
@@ -524,7 +524,7 @@ a corridor has no sides and no end:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a corridor has no speed limit:
-  file: safety/corridor.py
+  file: safety/rules/rovers/corridor.py
   old: return math.inf if self.active is None else SPEED
   new: return math.inf
   origin: docs/specification/guarantees.md
@@ -578,31 +578,31 @@ the log takes a part of a batch:
   origin: docs/specification/gateway.md
   guarantee: orders run once
 a drone below the floor flies on:
-  file: safety/terrain.py
+  file: safety/rules/flight/terrain.py
   old: 'if is_low or is_high:'
   new: 'if is_high:'
   origin: docs/specification/guarantees.md
   guarantee: S15
 the floor ignores the altitude of the tail:
-  file: safety/terrain.py
+  file: safety/rules/flight/terrain.py
   old: min(own.z, own.w) < floor
   new: own.z < floor
   origin: docs/specification/guarantees.md
   guarantee: S15
 a drone above the ceiling flies on:
-  file: safety/terrain.py
+  file: safety/rules/flight/terrain.py
   old: 'if is_low or is_high:'
   new: 'if is_low:'
   origin: docs/specification/guarantees.md
   guarantee: S15
 the ceiling ignores the altitude of the tail:
-  file: safety/terrain.py
+  file: safety/rules/flight/terrain.py
   old: max(own.z, own.w) > ceiling
   new: own.z > ceiling
   origin: docs/specification/guarantees.md
   guarantee: S15
 the ceiling is measured from the highest ground:
-  file: safety/terrain.py
+  file: safety/rules/flight/terrain.py
   old: low + self._below
   new: high + self._below
   origin: docs/specification/guarantees.md

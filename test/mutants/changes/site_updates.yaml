@@ -1,6 +1,6 @@
 # Faults that each remove one rule on which the guarantees for updates of the site rest.
 a robot switches to a site that it does not meet:
-  file: robot/site_switch.py
+  file: rovers/site_switch.py
   old: not change.is_met(shield)
   new: 'False'
   origin: docs/specification/site-updates.md
@@ -37,13 +37,13 @@ a robot reports the joint stage before it obeys both sites:
   origin: docs/specification/site-updates.md
   guarantee: site updates
 a robot judges its speed by the zones of the old site:
-  file: safety/speed_limits.py
+  file: safety/rules/rovers/speed_limits.py
   old: self._is_outdated = True
   new: pass
   origin: docs/specification/site-updates.md
   guarantee: site updates
 a robot that meets its first speed limit counts as at rest:
-  file: safety/speed_limits.py
+  file: safety/rules/rovers/speed_limits.py
   old: self._bound.note(self._fastest)
   new: pass
   origin: docs/specification/site-updates.md

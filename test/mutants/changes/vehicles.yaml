@@ -20,7 +20,7 @@ a drone arms with an unknown charge:
   new: 'False'
   origin: docs/autopilots.md
 a drone flies on after its battery has fallen silent:
-  file: robot/sortie/control.py
+  file: robot/life/control.py
   old: self._endurance.must_return or self.faults.has_lost_charge
   new: self._endurance.must_return
   origin: docs/flying.md

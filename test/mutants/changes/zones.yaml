@@ -6,37 +6,37 @@ the gate ignores speed limits:
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit allows for no braking:
-  file: safety/speed_limits.py
+  file: safety/rules/rovers/speed_limits.py
   old: vehicle.lag * speed + vehicle.stopping(speed) - vehicle.stopping(limit)
   new: '0.0'
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit forgets the command timeout:
-  file: safety/speed_limits.py
+  file: safety/rules/rovers/speed_limits.py
   old: period + vehicle.silence
   new: period
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit applies to the centre:
-  file: safety/zones.py
+  file: safety/rules/rovers/zones.py
   old: .measure(centre, False) - self._clearance
   new: .measure(centre, False)
   origin: docs/specification/zones.md
   guarantee: S17
 a full zone is no wall:
-  file: safety/zones.py
+  file: safety/rules/rovers/zones.py
   old: self.zones[zone].capacity > 0 and zone not in self.permitted
   new: 'False'
   origin: docs/specification/zones.md
   guarantee: S18
 a closed zone is no wall:
-  file: safety/zones.py
+  file: safety/rules/rovers/zones.py
   old: 'zone in self.closed or '
   new: ''
   origin: docs/specification/zones.md
   guarantee: S18
 a robot turns in a shut door:
-  file: safety/zones.py
+  file: safety/rules/rovers/zones.py
   old: return not self._doors <= self.permitted
   new: return False
   origin: docs/specification/zones.md
@@ -99,7 +99,7 @@ a robot gives up a door in a dead spot:
   new: pass
   origin: docs/specification/zones.md
 a speed limit expects no turn:
-  file: safety/speed_limits.py
+  file: safety/rules/rovers/speed_limits.py
   old: 'min(bearing - travel.left, math.tau - bearing - travel.right)'
   new: 'min(bearing, math.tau - bearing)'
   origin: docs/specification/zones.md

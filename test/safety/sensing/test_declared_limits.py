@@ -6,8 +6,8 @@ import numpy as np
 import pytest
 from seen_space import CLEARANCE, ScannedSetpoint, scan_of
 
-from swarm_consensus.safety.sensing.near_zone import NearZone
-from swarm_consensus.safety.sensing.sectors import Sectors
+from swarm_consensus.safety.rules.scans.near_zone import NearZone
+from swarm_consensus.safety.rules.scans.sectors import Sectors
 from swarm_consensus.safety.vehicle import ScannerModel
 
 NEAR = 0.9  # m

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from seen_space import CLEARANCE, ScannedSetpoint
 
-from swarm_consensus.safety.sensing.outline import SCAN, UNSEEN
+from swarm_consensus.safety.rules.scans.outline import SCAN, UNSEEN
 
 EXACT = {"error_m": 0.0}
 WIDE = EXACT | {"field_of_view_rad": 1.5 * math.pi, "beams": 271}

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import shapely
 
 from campaign.findings import Finding
-from swarm_consensus.safety.zones import zone_clearance
+from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord

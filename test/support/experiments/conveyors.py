@@ -10,7 +10,7 @@ import shapely
 
 from experiments.rectangles import BLIND, DRIFT, LENGTH, WIDTH
 from swarm_consensus import Simulation
-from swarm_consensus.safety.body.shape import outline_at
+from swarm_consensus.safety.rules.rovers.body.shape import outline_at
 
 LIDARS = [  # of 270 degrees, on opposite corners
     {"like": "sick_tim", "position_m": [0.4, 0.25], "heading_rad": 0.785},

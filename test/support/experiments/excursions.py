@@ -29,7 +29,7 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.safety.territories import Territories
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.territory import ClaimStage, footprint
 
 FLEETS = (("rover",), ("jackal",), ("turtlebot", "rover"), ("multirotor",), ("rover", "multirotor"))

@@ -16,8 +16,8 @@ import shapely
 from msgspec import structs
 
 import swarm_consensus as sc
-from swarm_consensus.safety.sensing.shared_views import SharedViews, ViewNote
-from swarm_consensus.safety.sensing.view import FAR, SEEN, ScanView
+from swarm_consensus.safety.rules.scans.shared_views import SharedViews, ViewNote
+from swarm_consensus.safety.rules.scans.view import FAR, SEEN, ScanView
 from swarm_consensus.scenario import Pedestrian
 
 WALK, TOUCH = 1.6, 0.3  # m/s

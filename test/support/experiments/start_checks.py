@@ -21,7 +21,7 @@ from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.vehicle import VEHICLES
-from swarm_consensus.safety.sensing.scan import Scan, cleaned
+from swarm_consensus.safety.rules.scans.scan import Scan, cleaned
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

@@ -11,8 +11,8 @@ from systems.operators.desks import CONFIG
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.life.arming import DOWN, Arming
 from swarm_consensus.robot.messages import Odometry, TickInput
-from swarm_consensus.robot.sortie.arming import DOWN, Arming
 from swarm_consensus.robot.vehicle import VEHICLES
 
 DRONE = replace(CONFIG, vehicle=VEHICLES["multirotor"])

@@ -9,7 +9,7 @@ from two_halls import box, halls, until
 from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout
 from swarm_consensus.safety.config import Zone
-from swarm_consensus.safety.speed_limits import CRUISE
+from swarm_consensus.safety.rules.rovers.speed_limits import CRUISE
 from swarm_consensus.systems.right_of_way.slow_zones import slowed
 from swarm_consensus.systems.right_of_way.trajectory import position_at, timed
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 import swarm_consensus as sc
-from swarm_consensus.robot.guidance import trip
+from swarm_consensus.rovers import trip
 from swarm_consensus.systems.routes.status import SkippedWaypoints, read
 
 pytestmark = pytest.mark.release

@@ -9,7 +9,7 @@ from experiments.task_runs import MUTANTS, boards, checked_run, delivery, random
 from robot.recovery_rig import RATE, Rig
 
 from swarm_consensus import Simulation
-from swarm_consensus.robot.guidance.trip import BLOCKED_S, Trip
+from swarm_consensus.rovers.trip import BLOCKED_S, Trip
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.tasks.model.status import TaskStatus
 
@@ -37,7 +37,7 @@ def test_nearest_eligible_robot_takes_a_task_and_priority_goes_before_distance()
 
 @pytest.mark.release
 def test_robots_queue_for_a_stop_for_longer_than_their_patience_and_then_park(monkeypatch):
-    monkeypatch.setattr("swarm_consensus.robot.guidance.trip.BLOCKED_S", 5.0)  # 20 s of waiting for right of way
+    monkeypatch.setattr("swarm_consensus.rovers.trip.BLOCKED_S", 5.0)  # 20 s of waiting for right of way
     tasks = [{"name": name, "stops": [{"at_m": [4.5, 5], "stay_s": stay}]} for name, stay in (("a", 50), ("b", 1))]
     tasks[1]["at_s"] = 15
     sim = Simulation(world(tasks, duration_s=100))

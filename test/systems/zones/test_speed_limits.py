@@ -12,13 +12,13 @@ from engines import BULLET, MUJOCO
 from two_halls import arrive, box, halls, judged, report, until
 
 from swarm_consensus import Simulation
-from swarm_consensus.safety.body.momentum import Momentum
 from swarm_consensus.safety.config import Zone
 from swarm_consensus.safety.gate import CommandGate
+from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
+from swarm_consensus.safety.rules.rovers.speed_limits import NearLimit, SpeedLimits
+from swarm_consensus.safety.rules.rovers.zones import ZoneRule
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.speed_limits import NearLimit, SpeedLimits
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
-from swarm_consensus.safety.zones import ZoneRule
 from swarm_consensus.simulation.physics.inertia import RoverResponse
 
 PERIOD, STEP = 0.1, 0.01  # s

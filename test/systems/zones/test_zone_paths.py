@@ -10,7 +10,7 @@ from two_halls import box
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import Regions, ZoneLayout, ZoneTraffic
 from swarm_consensus.safety.config import Zone
-from swarm_consensus.safety.speed_limits import CRUISE
+from swarm_consensus.safety.rules.rovers.speed_limits import CRUISE
 
 WEST, EAST = np.array([-5.0, 0.0]), np.array([5.0, 0.0])
 

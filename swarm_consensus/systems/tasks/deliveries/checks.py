@@ -9,7 +9,7 @@ from functools import cached_property
 import shapely
 from msgspec.structs import replace
 
-from swarm_consensus.robot.guidance.trip import THERE
+from swarm_consensus.rovers.trip import THERE
 from swarm_consensus.scenario.checks.fields import position_problems
 from swarm_consensus.scenario.checks.paths import blocked, half_width
 from swarm_consensus.scenario.checks.places import PlaceCheck

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple, TypeAlias
 
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.corridor import SPEED
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
 from swarm_consensus.systems.charging.reserve import DETOUR
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
 from swarm_consensus.systems.tasks.interface.pricing import TaskForecast, TaskOffer

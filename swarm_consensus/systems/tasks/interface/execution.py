@@ -9,9 +9,9 @@ from typing import Any
 
 import shapely
 
-from swarm_consensus.robot.guidance.trip import Trip
 from swarm_consensus.robot.intents import Intent
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.systems.tasks.interface.milestones import Milestones
 from swarm_consensus.systems.tasks.model.commands import Fail, SurveyGap
 from swarm_consensus.systems.tasks.model.parts import OpenTask, Part

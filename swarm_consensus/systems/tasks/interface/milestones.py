@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 
-from swarm_consensus.robot.guidance.trip import Trip
+from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.systems.tasks.model.commands import MILESTONES
 from swarm_consensus.systems.tasks.model.events import KINDS, NOTED, EventKind, Milestone
 

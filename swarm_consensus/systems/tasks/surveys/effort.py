@@ -9,9 +9,9 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.robot.sortie.drag import Drag
-from swarm_consensus.robot.sortie.flight_times import FlightTimes, with_allowance
-from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.flight.drag import Drag
+from swarm_consensus.flight.flight_times import FlightTimes, with_allowance
+from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Sortie
 from swarm_consensus.scenario.checks.paths import start_of

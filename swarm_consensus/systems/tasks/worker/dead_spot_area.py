@@ -11,7 +11,7 @@ import numpy as np
 from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.promised_areas import PromisedArea, PromisedAreas
+from swarm_consensus.safety.rules.rovers.teammates.promised_areas import PromisedArea, PromisedAreas
 from swarm_consensus.scenario.dead_spots import are_covered
 from swarm_consensus.utilities.arrays import Array, length
 

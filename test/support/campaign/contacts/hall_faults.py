@@ -13,7 +13,7 @@ from campaign.contacts.crossings import Crossing
 from campaign.contacts.faults import Encounter, Fault, add_fault, draw_end
 from campaign.contacts.halls import VEHICLES, size_of
 from campaign.draft import UnsuitableDrawError, between, pick
-from swarm_consensus.safety.body.shape import outline_at
+from swarm_consensus.safety.rules.rovers.body.shape import outline_at
 
 _PALLET_M = (1.2, 0.8)
 _JOYSTICK_S = 8

@@ -11,7 +11,7 @@ import numpy as np
 from campaign.contacts.crossings import RATE, Approach, Crossing, Pause
 from campaign.contacts.faults import Encounter
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.corridor import SPEED
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array

@@ -16,7 +16,7 @@ from campaign.contacts.faults import Encounter, Fault
 from campaign.contacts.hall_faults import put_down, take_over
 from campaign.contacts.halls import gap_at_station, size_of
 from campaign.draft import UnsuitableDrawError, between, pick
-from swarm_consensus.safety.body.shape import outline_at
+from swarm_consensus.safety.rules.rovers.body.shape import outline_at
 
 _BOX_M = 0.25
 _ROOM_M = 1.5  # from the box to any other robot's centre

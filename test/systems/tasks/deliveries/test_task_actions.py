@@ -10,7 +10,7 @@ from experiments.task_runs import boards, delivery, unrecorded, world
 from swarm_consensus import Simulation
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.guidance.trip import Trip
+from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.board.history import TaskHistory

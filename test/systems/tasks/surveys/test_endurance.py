@@ -10,12 +10,12 @@ from hills import COPTER, hilly_world
 
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
-from swarm_consensus.robot.sortie.drag import DragEstimator
-from swarm_consensus.robot.sortie.endurance import Endurance
-from swarm_consensus.robot.sortie.flight_times import FlightTimes
+from swarm_consensus.flight.drag import DragEstimator
+from swarm_consensus.flight.endurance import Endurance
+from swarm_consensus.flight.flight_times import FlightTimes
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.terrain import Terrain
+from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.simulation.autopilots.air import Air

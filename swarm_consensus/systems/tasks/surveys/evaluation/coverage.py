@@ -8,7 +8,7 @@ import numpy as np
 import shapely
 from numpy.typing import NDArray
 
-from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.systems.tasks.model.task import SurveyArea

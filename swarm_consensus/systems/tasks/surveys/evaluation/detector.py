@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from swarm_consensus.safety.terrain import ground_at
+from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.systems.tasks.model.actions import Detection

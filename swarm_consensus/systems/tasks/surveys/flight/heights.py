@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from swarm_consensus.robot.guidance.ground_avoidance import look_ahead
+from swarm_consensus.flight.ground_avoidance import look_ahead
 from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.safety.terrain import SPARE, ground_at
+from swarm_consensus.safety.ground import ground_at
+from swarm_consensus.safety.rules.flight.terrain import SPARE
 from swarm_consensus.systems.tasks.model.task import SurveyArea
 from swarm_consensus.utilities.arrays import Array
 

@@ -17,13 +17,13 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
-from swarm_consensus.robot.guidance.trip import BLOCKED_S
 from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import heading_of
+from swarm_consensus.rovers.trip import BLOCKED_S
 from swarm_consensus.systems.tasks.model.parts import Part
 from swarm_consensus.systems.tasks.model.task import SurveyArea
 from swarm_consensus.systems.tasks.surveys.flight.closed_space import ClosedSpace

@@ -1,0 +1,1 @@
+"""The extension for flight: take-off, return, landing, endurance, airspace and terrain."""

@@ -1,0 +1,1 @@
+"""The rules of the shield that only some robots have."""

@@ -1,0 +1,1 @@
+"""The rules for drones with an autopilot, and for uneven ground."""

@@ -1,0 +1,1 @@
+"""The extension for robots with scanners."""

@@ -1,0 +1,1 @@
+"""The extension for territories, in which a robot works out of radio range."""
