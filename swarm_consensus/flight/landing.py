@@ -20,6 +20,7 @@ import numpy as np
 from swarm_consensus.flight.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.life.life_cycle import LifeCycleInputs
+from swarm_consensus.robot.life.pad import NEAR
 from swarm_consensus.robot.messages import Descent, LifeState
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.tick_context import TickContext
@@ -35,7 +36,6 @@ LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is 
 LAST_RESORT_S: Final = 60  # land regardless of what is below
 _SLOWEST: Final = 0.5  # m/s, at which an autopilot descends
 _HOVERING: Final = 1.0  # m/s, highest horizontal speed of a drone that is blocked
-NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
 _UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
 
 

@@ -76,7 +76,8 @@ class RecordedAgent(Agent):
         except BaseException:
             sink.close(False, True)
             raise
-        self._noted_site = self.parts.site.obeyed
+        self._site = None if self.parts.context is None else self.parts.context.site
+        self._noted_site: AgentConfig | None = None  # None for the site that it was started with
         if self.takes_commands:
             from swarm_consensus.systems.external.public import ExternalControl  # noqa: PLC0415 - few robots have it
 
@@ -101,15 +102,15 @@ class RecordedAgent(Agent):
             entries = {key: text for each in status.reports for key, text in each.entries().items()}
             status = replace(status, reports=())
         self._note(_TICKED, (*given, output.command, output.frame, self._encoded(status) or None, entries))
-        if self.parts.site.obeyed is not self._noted_site:
+        if self._site is not None and self._site.obeyed is not self._noted_site:
             self._note_site()
         return output
 
     def _note_site(self) -> None:
         from swarm_consensus.systems.site_updates.public import SiteUpdatesComponent  # noqa: PLC0415 - few need it
 
-        switch, updates = self.parts.site, self.part(SiteUpdatesComponent)
-        if updates is not None and switch.change is None:
+        switch, updates = self._site, self.part(SiteUpdatesComponent)
+        if updates is not None and switch is not None and switch.change is None:
             self._noted_site = switch.obeyed
             self._note(events.SiteTaken.__struct_config__.tag, (switch.version, updates.site_in_force()))
 

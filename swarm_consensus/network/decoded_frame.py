@@ -27,6 +27,7 @@ from swarm_consensus.network.frame import (
     read,
 )
 
+DIGEST: Final = "territories"  # the topic of the digest of the sender's territories, if it knows any
 # the topics of notes that only the robot itself may send
 RESERVED: Final = frozenset(
     {
@@ -37,7 +38,7 @@ RESERVED: Final = frozenset(
         "members",
         "replies",
         "sight",
-        "territories",
+        DIGEST,
         "territory",
         "view",
         "wants",

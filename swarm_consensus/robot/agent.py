@@ -11,6 +11,7 @@ from mypy_extensions import mypyc_attr
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
+from swarm_consensus.robot.extension_table import ExtensionLoader
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.life.local_orders import LocalOrder
 from swarm_consensus.robot.messages import STOP, LifeState, Motors, Odometry, TickInput, TickOutput, VelocityCommand
@@ -18,7 +19,7 @@ from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.plugins.component import Subscriber, Switch, SystemComponent
 from swarm_consensus.robot.roles import role_of
 from swarm_consensus.robot.status import status_of
-from swarm_consensus.robot.stops import first_stop
+from swarm_consensus.robot.stops import add_core_stops, first_stop
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import spatial
@@ -53,11 +54,14 @@ class Agent:
         *,
         shield: type[Shield] = Shield,
     ) -> None:
-        self.parts = Parts(config, storage, secrets, disk or MemoryDisk(), shield)
+        self.parts = Parts(config, secrets, disk or MemoryDisk(), shield)
+        add_core_stops(self.parts)
+        self._loader = ExtensionLoader(self.parts)
+        self._loader.follow_config()
+        self.parts.add_systems(storage)
         self.config = self.parts.config
         self.neighbours = self.parts.neighbours
         self._role = role_of(self.parts)
-        self._given = TickInput(-1, None, ())  # of the last tick
         self._notes: tuple[tuple[int, Raw], ...] = ()  # for the behaviour, among its frames
         self._now: TickContext | None = None  # None until the robot has had a position
         self.decision = TickDecision()  # of the last tick
@@ -79,52 +83,54 @@ class Agent:
         self._advance()
 
     def _sense(self, given: TickInput) -> None:
+        """Read the odometry and the frames. Put the setpoint at a vehicle that is starting."""
         robot, tick = self.parts, given.tick
-        shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
-        if self._given.tick < 0:
+        if robot.given.tick < 0:
             robot.switch_on(tick)
-        if robot.site.change is not None:
-            robot.follow_site()
-        self._given, admission.unready = given, self.unready
+        for extension in robot.extensions:
+            extension.begin()
+        self._loader.follow_config()
+        robot.given = given
+        robot.admission.unready = self.unready
         pose = self._role.pose(given)
         self._notes = robot.radio.receive(given.frames, tick, robot.guidance.mission.topic)
-        sortie.vehicle.observe(given, pose)
-        is_apart = robot.neighbours.is_apart and admission.started  # after a restart it goes on without admission
-        if (
-            pose is not None
-            and not is_apart
-            and admission.place(pose, robot.neighbours, shield.filter.perception, sortie, tick)
-        ):
-            tracking.body.begin(pose)
+        robot.life.vehicle.observe(given, pose)
+        if pose is None or (robot.neighbours.is_apart and robot.admission.started):  # it goes on without admission
+            return
+        if robot.admission.place(pose, robot.neighbours, robot.tracking.witness, robot.life, tick):
+            robot.tracking.body.begin(pose)
 
     def _agree(self) -> None:
         """Run the systems' protocols, and take over the orders that they have settled."""
         robot = self.parts
         robot.systems.act(robot.shield.setpoint if robot.admission.started and robot.shield.is_placed else None)
-        robot.sortie.orders.require_arming(self._given.tick)
-        robot.sortie.orders.retry_save()
+        robot.life.orders.require_arming(robot.given.tick)
+        robot.life.orders.retry_save()
         robot.guidance.follow_orders(robot.admission.fleet)
 
     def _advance(self) -> None:
         """Check the vehicle, and advance the state machines."""
-        robot, given, tick, notes = self.parts, self._given, self._given.tick, self._notes
-        shield, tracking, admission, sortie = robot.shield, robot.tracking, robot.admission, robot.sortie
+        robot = self.parts
+        given, shield, admission, life = robot.given, robot.shield, robot.admission, robot.life
         if not shield.is_placed:
             self._role.advance_unplaced(given)
             return
-        tracking.check(given, sortie.control(), admission.started, sortie.orders.resumed)
-        now = self._now = TickContext(given, shield, robot.neighbours, self.sensed, notes, self.decision.active)
-        if shield.filter.perception.has_scanners:
-            robot.near_zone_store.update(tick, self.decision.cause is None, robot.orders.resume_at)
+        tracking = robot.tracking
+        tracking.check(given, life.control(), admission.started, life.orders.resumed)
+        now = TickContext(given, shield, robot.neighbours, self.sensed, self._notes, self.decision.active)
+        self._now = now
+        self._loader.follow_events()
+        for extension in robot.extensions:
+            extension.sense(now)
         if robot.neighbours.lost or robot.neighbours.lease.withheld:
-            robot.silence.update(tick)
-        admission.observe(robot.neighbours, sortie, robot.systems, tick)
+            robot.silence.update(given.tick)
+        admission.observe(robot.neighbours, life, robot.systems, given.tick)
         shield.supervise(admission.started and admission.out, admission.hold)
         robot.guidance.observe(now, admission.started)
-        sortie.faults.note_pose(tracking.off if tracking.monitor.waits else None, tracking.monitor.has_given_up)
-        sortie.observe(now, admission.unfit, robot.radio.stop(shield.cut_off), admission.unacknowledged())
-        robot.excursions.observe(now)
-        robot.guidance.look_out()
+        life.faults.note_pose(tracking.off if tracking.monitor.waits else None, tracking.monitor.has_given_up)
+        life.observe(now, admission.unfit, robot.radio.stop(shield.cut_off), admission.unacknowledged())
+        for extension in robot.extensions:
+            extension.observe(now)
 
     def act(self, *, report: bool = True) -> TickOutput:
         """Run the second half of `tick`: propose, enforce and act."""
@@ -145,6 +151,8 @@ class Agent:
         step = shield.step(request, stop, tracking)
 
         # Act.
+        for extension in robot.extensions:
+            extension.learn(guidance.proposal, stop, step)
         self.decision = guidance.learn(now, request, step)
         command = self.gated(tracking.command(step, stop, self.decision), now.tick)
         tracking.monitor.command(command)
@@ -155,10 +163,10 @@ class Agent:
         if self._now is None and not self._role.sends_unplaced:
             return b""
         topic = robot.guidance.mission.topic
-        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, self._given.tick)
+        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, self.parts.given.tick)
 
     def _output(self, command: VelocityCommand, frame: bytes, report: bool) -> TickOutput:
-        return TickOutput(command, frame, status_of(self.parts, self._given, self.decision) if report else None)
+        return TickOutput(command, frame, status_of(self.parts, self.decision) if report else None)
 
     def gated(self, command: VelocityCommand, now: int) -> VelocityCommand:
         """Return what the shield lets through of the last tick's command. Call it again before sending that.
@@ -198,7 +206,7 @@ class Agent:
 
     def order(self, order: LocalOrder) -> None:
         """Apply an unsigned local order. In a world with operators, the caller passes on only those that stop it."""
-        self.parts.sortie.orders.give(order, self._given.tick)
+        self.parts.life.orders.give(order, self.parts.given.tick)
 
     def leave(self) -> None:
         """Stop, and prepare a clean shutdown. Go on calling `tick` until `has_left`, for at most `LEAVE_S`."""
@@ -207,7 +215,7 @@ class Agent:
     @property
     def has_left(self) -> bool:
         """Whether the other robots can do without this one after `leave`, or after it was retired."""
-        return self.parts.admission.has_left(self._given.tick)
+        return self.parts.admission.has_left(self.parts.given.tick)
 
     @property
     def is_retired(self) -> bool:
@@ -217,7 +225,7 @@ class Agent:
     @property
     def stage(self) -> tuple[LifeState, Motors]:
         """The state of the life cycle, and the order to the vehicle's driver."""
-        return self.parts.sortie.life.state, self.parts.sortie.life.motors
+        return self.parts.life.cycle.state, self.parts.life.cycle.motors
 
     def share_reading(self) -> None:
         """Decode each frame once for all robots of this process. This does not pay for a single robot."""

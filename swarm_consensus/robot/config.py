@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.graph.schedule import GraphSchedule
 from swarm_consensus.motion.behaviour import Task
@@ -12,14 +12,16 @@ from swarm_consensus.network.frame import ROOM
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.safety.config import Peer, PeopleModel, SafetyConfig, Zone
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.rules.flight.terrain import Terrain
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.rovers.destination import Destination
+    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+    from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +92,11 @@ class AgentConfig(SafetyConfig):
     def dims(self) -> int:
         """Dimensions that the robot moves in."""
         return self.vehicle.dims
+
+    @property
+    def takes_updates(self) -> bool:
+        """Whether the site can change while the robot runs."""
+        return self.fingerprint is not None and bool(self.fingerprint.site)
 
     @property
     def readings(self) -> int:

@@ -8,11 +8,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import Enum, auto
+from typing import TYPE_CHECKING
 
 from swarm_consensus.robot.messages import ControllerResult
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.rovers.destination import Destination
 
 
 class ControllerAction(Enum):

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import Final, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Final, Protocol, TypeAlias
 
 import msgspec
 
@@ -17,8 +17,11 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.controller import ControllerState
 from swarm_consensus.robot.override import Override
-from swarm_consensus.rovers.destination import Destination
+from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.rovers.destination import Destination
 
 Steer: TypeAlias = Callable[[Situation], Override | None]
 
@@ -90,6 +93,8 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
         The robot is about to enter that station. It outranks all other trips, since they may be waiting for it.
     awaits_controller
         The place at which the robot waits for the user's docking controller.
+    cause
+        Why the robot does not follow its mission while this intent wins, for the status.
     awaits_log
         The work cannot go on without the replicated log, so the robot should be in radio contact.
     """
@@ -105,6 +110,7 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     has_queued: bool = False
     has_turn: bool = False
     awaits_controller: Destination | None = None
+    cause: Hold | None = None
     awaits_log: bool = False
 
     def dock_target(self) -> Array | None:
@@ -143,6 +149,12 @@ class Intents:
         The last tick in which right of way and zones were free to change the velocity.
     detour
         If they have changed it, this returns the path that they lead along, (k, 2) m, or only its end.
+    urgent
+        Why the robot makes room for another one, which overrides the mission's reasons to wait; or None.
+    errand
+        Why it returns or lands, for the status; or None.
+    starts_at_once
+        The robot must be able to move in any tick, so it announces no stop unless another robot is near.
     controller
         The external controller, which may carry out the winner's motion.
     """
@@ -153,6 +165,9 @@ class Intents:
         self.winner = Intent()
         self.yielded_at = -1
         self.detour: Callable[[], Array] | None = None
+        self.urgent: Hold | None = None
+        self.errand: Hold | None = None
+        self.starts_at_once = False
         self.controller = ControllerState()
 
     def add(self, source: MotionSource) -> None:

@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum, IntEnum
-from typing import Literal, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Literal, TypeAlias, TypeVar
 
 import msgspec
 import numpy as np
 
 from swarm_consensus.motion.excursion import ExcursionPhase
+from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.utilities.arrays import Array, Vector
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.scans.scan import Scan
 
 MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]
@@ -54,18 +57,6 @@ class Fix(str, Enum):
     GOOD = "good"
     GLITCH = "glitch"  # the autopilot rejects its GNSS measurements
     LOST = "lost"  # no GNSS fix or no position estimate: the vehicle may drift with the wind
-
-
-class SpeedRule(str, Enum):
-    """The rule that sets a rover's speed limit below its own."""
-
-    NONE = ""
-    CORRIDOR = "an approach corridor"
-    PASSAGE = "narrow passages"
-    WALLS = "the margin to walls"
-    ZONE = "speed zones"
-    PEOPLE = "the limit among people"
-    TEAMMATES = "unheard teammates"
 
 
 class VehicleState(msgspec.Struct, frozen=True, gc=False):

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import msgspec
 
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 
 
 class LawOutput(msgspec.Struct, frozen=True):

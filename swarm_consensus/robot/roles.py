@@ -28,7 +28,7 @@ class RobotRole:
 
     def advance_unplaced(self, given: TickInput) -> None:
         """Advance the state machines by one tick, after the frames were read."""
-        self._parts.sortie.boot(given.tick)
+        self._parts.life.boot(given.tick)
 
     def decide_unplaced(self) -> TickDecision:
         return TickDecision(no_odometry(self._parts) or self._parts.admission.leaves)
@@ -46,12 +46,12 @@ class ComputerRole(RobotRole):
         computer = self._parts
         tick, neighbours, admission = given.tick, computer.neighbours, computer.admission
         admission.started = True  # there is no start pose to check
-        computer.sortie.orders.note_checked()  # so that its next start may be a `rejoin`
+        computer.life.orders.note_checked()  # so that its next start may be a `rejoin`
         neighbours.view_from(_ORIGIN, tick)
         if neighbours.lost or neighbours.lease.withheld:
             computer.silence.update(tick)
-        admission.observe(neighbours, computer.sortie, computer.systems, tick)
-        computer.sortie.life.state = LifeState.IN_SWARM if admission.out else LifeState.BOOTING
+        admission.observe(neighbours, computer.life, computer.systems, tick)
+        computer.life.cycle.state = LifeState.IN_SWARM if admission.out else LifeState.BOOTING
         computer.systems.observe_fleet(TickContext(given, computer.shield, neighbours, None))
 
     def decide_unplaced(self) -> TickDecision:

@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 import math
+from typing import Final
 
 import numpy as np
 
-from swarm_consensus.robot.messages import MOVING, LifeState, SpeedRule, Status, TickInput, search_area
+from swarm_consensus.robot.messages import MOVING, LifeState, Status, TickInput
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickDecision
+from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
-from swarm_consensus.safety.territory import ClaimStage
 
-_COMPUTER = "running as a computer"
+_COMPUTER: Final = "running as a computer"
+_NO_RULE: Final = SpeedRule.NONE
+_RANKS: Final = {rule: rank for rank, rule in enumerate(SpeedRule)}
 
 
-def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
+def status_of(robot: Parts, decision: TickDecision) -> Status:
     """Return the status at the end of a tick."""
-    shield, neighbours, life, cause = robot.shield, robot.neighbours, robot.sortie.life, decision.cause
+    shield, neighbours, life, cause = robot.shield, robot.neighbours, robot.life.cycle, decision.cause
     refused = robot.radio.refused()
     status = Status(  # positional arguments, and the rest afterwards: twice as fast
         MOVING if decision.is_moving or cause is None else cause.text,
@@ -34,7 +36,7 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     status.reception = neighbours.reception
     status.refused = refused
     status.behaviour = robot.orders.task.behaviour
-    _report_vehicle(status, robot, given)
+    _report_vehicle(status, robot, robot.given)
     for name, reported in robot.systems.status().items():
         setattr(status, name, reported)
     status.law = decision.law
@@ -42,8 +44,6 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
     status.members = robot.admission.status()
     status.state = life.state
     status.armed = life.motors
-    if shield.territories.is_used:
-        _report_territories(status, robot, given.tick)
     _report_errand(status, robot, decision)
     if cause is not None:
         status.reason = cause.reason
@@ -55,11 +55,9 @@ def status_of(robot: Parts, given: TickInput, decision: TickDecision) -> Status:
         status.detail = _COMPUTER
     elif life.state is LifeState.IN_SWARM:
         _report_progress(status, robot)
-    if shield.filter.margin is not None or shield.filter.body is not None or shield.zones is not None:
-        status.speed_rule = _speed_rule(robot)
-    if shield.filter.teammates is not None:
-        _report_impasse(status, shield.filter.teammates, decision)
-        _report_invisible(status, robot, shield.filter.teammates, decision)
+    status.speed_rule = _speed_rule(robot)
+    for extension in robot.extensions:
+        extension.report(status, decision)
     return status
 
 
@@ -67,7 +65,7 @@ def _report_vehicle(status: Status, robot: Parts, given: TickInput) -> None:
     pose, tail = robot.tracking.pose, robot.shield.tail
     status.charge = given.charge
     status.vehicle = given.vehicle
-    status.home = robot.sortie.pad
+    status.home = robot.life.pad.place
     status.tail = None if tail is None else np.array(tail)
     status.strays = robot.tracking.body.extra_error
     if pose is not None:
@@ -77,21 +75,14 @@ def _report_vehicle(status: Status, robot: Parts, given: TickInput) -> None:
 
 
 def _speed_rule(robot: Parts) -> SpeedRule:
-    """Return the rule with the lowest speed limit."""
-    rules, zones = robot.shield.filter, robot.shield.zones
-    if rules.corridor.active is not None:
-        return SpeedRule.CORRIDOR
-    people, teammates = rules.perception.people, rules.teammates
-    found, lowest = SpeedRule.NONE, float(robot.config.roster[robot.config.index].speed)
-    for rule, limit in (
-        (SpeedRule.PASSAGE, rules.creep_speed),
-        (SpeedRule.WALLS, math.inf if rules.margin is None else rules.margin.speed),
-        (SpeedRule.ZONE, math.inf if zones is None else zones.speed),
-        (SpeedRule.PEOPLE, math.inf if people is None else people.speed),
-        (SpeedRule.TEAMMATES, math.inf if teammates is None else teammates.pace),
-    ):
-        if limit < lowest:
-            found, lowest = rule, limit
+    """Return the rule with the lowest speed limit. Of equal ones, the first in `SpeedRule` counts."""
+    found = _NO_RULE
+    lowest: float = robot.config.roster[robot.config.index].speed
+    for rule in robot.shield.filter.rules:
+        speed = rule.reported_speed()
+        if speed < lowest or (speed == lowest and _RANKS[rule.speed_rule] < _RANKS[found]):
+            found = rule.speed_rule
+            lowest = speed
     return found
 
 
@@ -102,7 +93,7 @@ def _report_errand(status: Status, robot: Parts, decision: TickDecision) -> None
         status.errand = cause.text if geofence.within else f"outside the fence: {cause.text}"
     elif geofence.outside:
         violates_order = geofence.index != 0 and not geofence.within
-        if cause is None or violates_order or robot.sortie.life.state is LifeState.TAKING_OFF:
+        if cause is None or violates_order or robot.life.cycle.state is LifeState.TAKING_OFF:
             status.errand = geofence.errand
 
 
@@ -112,50 +103,15 @@ def _report_progress(status: Status, robot: Parts) -> None:
     if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
         status.reason = reason
         status.detail = detail
-    if robot.shield.filter.perception.has_scanners and (unseen := robot.near_zone_store.advice):
+    if robot.obstruction:
         status.reason = Reason.BLOCKED
-        status.detail = unseen
+        status.detail = robot.obstruction
     margin = robot.tracking.body.reported.margin
     if margin and status.reason is Reason.BLOCKED:
         wider = f"its margins are {margin:.2f} m wider, for the error that its localiser reports"
         status.mode = f"{status.text}: {wider}; improve the localisation, or set use_covariance: false"
     if robot.neighbours.parking_closed:
         _report_closed_goal(status, robot)
-
-
-def _report_impasse(status: Status, teammates: TeammateRule, decision: TickDecision) -> None:
-    """Say why a robot that wants to move cannot, if no other stop applies."""
-    impasse = teammates.impasse
-    if impasse is not None and decision.is_moving and status.reason is not Reason.ARRIVED and any(decision.desired):
-        status.mode = impasse.text
-        status.reason = impasse.reason
-        status.detail = impasse.detail
-
-
-def _report_invisible(status: Status, robot: Parts, teammates: TeammateRule, decision: TickDecision) -> None:
-    """Name a robot that the scanner should show, but does not."""
-    if not teammates.visibility.invisible:
-        return
-    name = robot.names[min(teammates.visibility.invisible)]
-    status.errand = f"its scanner does not show {name}; make that robot visible in the scan plane, and restart"
-    if not teammates.pace and decision.is_moving:
-        status.mode = f"stopped: {status.errand}"
-        status.reason = Reason.NO_SCAN
-        status.detail = name
-
-
-def _report_territories(status: Status, robot: Parts, tick: int) -> None:
-    territories, present = robot.shield.territories, robot.neighbours.liveness.present
-    entries = [entry for entry in territories.table.entries.values() if entry.robot < len(robot.names)]
-    own = territories.own
-    status.excursion = robot.planner.excursion.phase
-    status.territories = tuple([entry for entry in entries if entry.rings])
-    status.claims = tuple([(entry.robot, entry.number, entry.stage) for entry in entries])
-    if own is not None and territories.holds and not territories.is_ready and not 0 < own.due < tick:
-        return  # it is away itself, and would not know who has come back
-    late = [entry for entry in entries if entry.stage is ClaimStage.HELD and 0 < entry.due < tick]
-    missing = [entry for entry in late if entry.robot != robot.config.index and not present >> entry.robot & 1]
-    status.overdue = tuple([(robot.names[entry.robot], search_area(entry)) for entry in missing])
 
 
 def _report_closed_goal(status: Status, robot: Parts) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import numpy as np
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
@@ -10,9 +12,12 @@ from swarm_consensus.robot.messages import ExternalInput, LawStep, Odometry, Tic
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array, Point, Vector
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+    from swarm_consensus.safety.rules.scans.scan import Scan
 
 
 @mypyc_attr(free_list_len=1)
@@ -55,10 +60,10 @@ class TickContext:
         self.charge: float | None = given.charge  # state of charge, 0 to 1; None without a battery
         self.readings: tuple[float, ...] = given.readings  # values of the systems' sensors
         self.external: ExternalInput | None = given.external  # what the user's program has sent since the last tick
-        self.corridor = shield.filter.corridor.active  # the approach corridor that the robot is in, or None
-        teammates = shield.filter.teammates
-        self.is_unheard: bool = teammates is not None and not teammates.contact.is_in_contact  # and free to move
-        self.scans: tuple[Scan, ...] = shield.filter.perception.newest  # the valid ones of this tick, `cleaned`
+        # Extensions set the rest.
+        self.corridor: ApproachCorridor | None = None  # the approach corridor that the robot is in
+        self.is_unheard = False  # it is out of radio contact, and free to move
+        self.scans: tuple[Scan, ...] = ()  # the valid ones of this tick, `cleaned`
 
     @property
     def reference(self) -> Array:

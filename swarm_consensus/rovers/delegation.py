@@ -30,7 +30,9 @@ from swarm_consensus.rovers.docking import docked_within
 from swarm_consensus.rovers.positioning import commanded
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.rules.rovers.corridor import MOUTH, SPEED
+from swarm_consensus.safety.rules.rovers.rule import RoverRule
 from swarm_consensus.safety.rules.rovers.speed_limits import CRUISE
+from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array, spatial
 
@@ -86,7 +88,8 @@ class Delegation:
             self._manual_until = self._time + self._config.takeover * self._config.period
         if given is not None and given.controller is not None:
             self._take(given.controller, context)
-        limit = math.inf if self._shield.zones is None else round(self._shield.zones.speed / CRUISE, 2)
+        zones = self._shield.filter.find(ZoneRule)
+        limit = math.inf if zones is None else round(zones.reported_speed() / CRUISE, 2)
         state.speed_limit = limit if limit < self._top_speed else 0.0  # Nav2 would speed up to a higher one
 
     def _take(self, report: ControllerReport, context: TickContext) -> None:
@@ -212,12 +215,14 @@ class Delegation:
     def _follow(
         self, context: TickContext, pose: VehiclePose, preferred: PreferredVelocity, own: Override | None
     ) -> Override | None:
-        attempt, body, speed = self._attempt, self._shield.filter.body, math.hypot(*preferred.velocity)
+        attempt, speed = self._attempt, math.hypot(*preferred.velocity)
+        rover = self._shield.filter.find(RoverRule)
+        creeps = rover is not None and rover.body.creeps
         attempt = attempt if attempt is not None and attempt.goal.action is ControllerAction.FOLLOW else None
         # The controller may have stopped for an obstacle that only it can see, so the robot must not drive on alone.
         is_refused = self._failure is not None and self._failure.goal.action is ControllerAction.FOLLOW
         runs_in = own is not None and own.command is not None and not own.waits
-        if (speed < _SLOW and not runs_in) or (not is_refused and (self._clearing or (body and body.creeps))):
+        if (speed < _SLOW and not runs_in) or (not is_refused and (self._clearing or creeps)):
             return None
         if self._time - self._planned >= _PLAN_S:
             self._planned = self._time

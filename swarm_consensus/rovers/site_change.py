@@ -13,6 +13,7 @@ import shapely
 
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.rules.rovers.corridor import CorridorRule
 from swarm_consensus.safety.rules.rovers.teammates.floor import own_floor
 from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.safety.shield import Shield
@@ -34,22 +35,23 @@ class SiteChange:
 
     def is_met(self, shield: Shield) -> bool:
         """Return whether all constraints of the following site hold at the present segment."""
-        rules, ends = shield.filter, [shield.setpoint[:2], (shield.tail or shield.setpoint)[:2]]
-        if rules.corridor.active is not None and rules.corridor.active not in self.following.corridors:
+        ends = [shield.setpoint[:2], (shield.tail or shield.setpoint)[:2]]
+        corridor = shield.filter.find(CorridorRule)
+        if corridor is not None and corridor.active is not None and corridor.active not in self.following.corridors:
             return False
         segment = shapely.MultiPoint(ends).convex_hull
-        if rules.is_close and self._floor is not None and not self._floor.covers(segment):
+        if shield.walls.is_gated and self._floor is not None and not self._floor.covers(segment):
             return False
         return not self.closed_to(shield).intersects(segment)
 
     def closed_to(self, shield: Shield) -> shapely.Geometry:
         """Return where the segment lacks its clearance from the additions, at its present altitude."""
-        rules, vehicle = shield.filter, self._config.vehicle
-        clearance = rules.clearance + (0.0 if rules.margin is None else rules.margin.widest)
+        rule, vehicle = shield.walls, self._config.vehicle
+        clearance = rule.clearance + (0.0 if rule.margin is None else rule.margin.widest)
         lowest = min(shield.setpoint[2], (shield.tail or shield.setpoint)[2]) - clearance
         walls = [shape for shape, height in self._added if vehicle.dims == 2 or height > lowest]
         grown = shapely.union_all(walls).buffer(clearance + _SAME, join_style="mitre", mitre_limit=2.0)
-        return grown.union(self._doors.buffer(zone_clearance(vehicle) + rules.excess_error, join_style="mitre"))
+        return grown.union(self._doors.buffer(zone_clearance(vehicle) + shield.filter.excess.total, join_style="mitre"))
 
 
 def _added(before: SafetyConfig, after: SafetyConfig) -> Iterator[tuple[shapely.Geometry, float]]:

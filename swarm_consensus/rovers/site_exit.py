@@ -49,9 +49,9 @@ class SiteExit:
         """Return the nearest open point that the robot can reach, (3,) m; its own position if there is none."""
         change, here, free = self._switch.change, np.array(self._shield.setpoint), self._planner.guidance.free
         assert change is not None
-        point, rules = shapely.Point(here[:2]), self._shield.filter
+        point = shapely.Point(here[:2])
         room = min(shapely.get_parts(free), key=point.distance, default=free)
-        turning = rules.clearance - self._planner.clearance  # m more than a rectangle needs in a passage
+        turning = self._shield.walls.clearance - self._planner.clearance  # m more than a rectangle needs in a passage
         room = room.buffer(-max(turning, 0.0)).difference(change.closed_to(self._shield))
         for depth in (_DEEP, 0.0):
             if not (inner := room.buffer(-depth)).is_empty:

@@ -1,7 +1,7 @@
 """The site of one running robot: which one it obeys, and which one it is to obey next.
 
-The system `site_updates` asks for a site. `Parts` switches to it at the start of the first tick in which the robot
-meets its restrictions. Until then the robot leaves what that site closes.
+The system `site_updates` asks for a site. `SiteExtension` switches to it at the start of the first tick in which
+the robot meets its restrictions. Until then it leaves what that site closes.
 """
 
 from __future__ import annotations
@@ -48,18 +48,18 @@ class SiteSwitch:
     is_outdated
         Returns whether the fleet has gone on to a site that this robot does not obey yet.
     world, shield
-        Those parts of the robot, from its first tick on.
+        Those parts of the robot.
     """
 
-    def __init__(self, config: AgentConfig) -> None:
+    def __init__(self, config: AgentConfig, shield: Shield, world: SiteComparison) -> None:
         self._config = config
         self.obeyed: AgentConfig | None = None
         self.change: SiteChange | None = None
         self.version = 1
         self.is_deferred = False
         self.is_outdated: Callable[[], bool] = lambda: False
-        self.world: SiteComparison
-        self.shield: Shield
+        self.world = world
+        self.shield = shield
 
     def ask_for(self, following: AgentConfig) -> None:
         """Switch to the site of another configuration of this robot, instead of any that is due."""

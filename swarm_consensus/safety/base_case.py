@@ -13,14 +13,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from swarm_consensus.safety.clearances import CLEARANCE, turning_clearance
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.territories.rule import Territories
-from swarm_consensus.safety.territory import footprint
+from swarm_consensus.safety.rule import Rule
 from swarm_consensus.safety.vehicle import LEASH, LIFT
 from swarm_consensus.utilities.arrays import Vector, norm
 
@@ -41,15 +38,11 @@ class BaseCase:
         Whether the filter controlled the vehicle in the last tick.
     """
 
-    def __init__(
-        self, config: SafetyConfig, peers: PeerTable, safety_filter: SafetyFilter, territories: Territories
-    ) -> None:
+    def __init__(self, config: SafetyConfig, peers: PeerTable, rules: list[Rule]) -> None:
         vehicle = config.vehicle
         self._config = config
         self._peers = peers
-        self._filter = safety_filter
-        self._territories = territories
-        self._clearance: float = turning_clearance(config) - CLEARANCE
+        self._rules = rules
         # m; the others allow for `reach` about the old setpoint, and the new one may lead the vehicle by its leash
         self._spare: float = vehicle.reach - vehicle.offset - LEASH * vehicle.tracking
         self._is_due = False
@@ -82,8 +75,9 @@ class BaseCase:
         self._release()
         self._worst = 0.0
         self._way = (0.0, 0.0, 0.0)
-        self._check_walls()
-        self._check_borders()
+        for rule in self._rules:
+            for shortfall in rule.shortfalls():
+                self._note(shortfall.lack, shortfall.away, shortfall.obstacle, "")
         self._check_robots()
         if self.hold is None:
             self._is_due = not is_admitted
@@ -114,19 +108,9 @@ class BaseCase:
         peers, places, peer = self._peers, self._peers.places, self._config.roster[robot]
         ground = ground_at(self._config.terrain, places.x[robot], places.y[robot])
         is_up = peer.flies and min(places.z[robot], places.w[robot]) > ground + peer.height + LIFT
-        is_protected = peers.is_confined or peers.pairing is not None
+        is_protected = peers.is_confined or not peers.is_leased
         may_leave = is_up or not self._is_own
         return not (is_protected or (may_leave and (robot in peers.adrift or robot in peers.misplaced)))
-
-    def _check_walls(self) -> None:
-        wall = self._filter.nearest_obstacle(self._peers.here, self._clearance)
-        if wall is not None and not self._filter.is_close:
-            self._note(self._clearance - wall.distance, wall.offset, wall.limit.name, "")
-
-    def _check_borders(self) -> None:
-        clearance = footprint(self._config.roster[self._config.index])
-        for robot, distance, offset in self._territories.held_borders():
-            self._note(clearance - distance, offset, f"the border of {self._config.roster[robot].name}'s territory", "")
 
     def uncertainty(self, robot: int) -> float:
         """Return the distance, m, that a placement needs from a robot's last state beyond the separation.

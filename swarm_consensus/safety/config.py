@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.rules.flight.terrain import Terrain
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+    from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 
 _LINKED_TRAVEL: Final = 6.0  # m, for which the region around a lost robot is small enough
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal, TypeAlias
+from dataclasses import dataclass
+from enum import Enum
+from typing import Final, Literal, TypeAlias
 
 import msgspec
 
@@ -48,6 +50,31 @@ class Limit(msgspec.Struct, frozen=True):
     def text(self, names: Sequence[str]) -> str:
         """Format the label, given the robots' names: "link rover_2", "obstacle 1", "fence"."""
         return self.name or self.kind if self.robot is None else f"{self.kind} {names[self.robot]}"
+
+
+UNSEEN: Final = Limit("unseen", name="unseen space")
+
+
+class SpeedRule(str, Enum):
+    """The rule that sets a rover's speed limit below its own."""
+
+    NONE = ""
+    CORRIDOR = "an approach corridor"
+    PASSAGE = "narrow passages"
+    WALLS = "the margin to walls"
+    ZONE = "speed zones"
+    PEOPLE = "the limit among people"
+    TEAMMATES = "unheard teammates"
+
+
+@dataclass(frozen=True, slots=True)
+class Closed:
+    """A disc in the plane that the setpoint must not enter."""
+
+    limit: Limit
+    middle: Array  # (2,) m
+    radius: float  # m
+    core: float = 0.0  # m from the middle, within which a setpoint may leave in any direction
 
 
 def kind_of_label(text: str) -> str:

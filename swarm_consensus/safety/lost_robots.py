@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from librt.vecs import vec
 from mypy_extensions import i64
@@ -12,9 +12,11 @@ from swarm_consensus.safety.advertisements import Advertisements
 from swarm_consensus.safety.config import Peer, SafetyConfig, start_tolerance
 from swarm_consensus.safety.known_places import FOR_EVER, ROWS, KnownPlaces
 from swarm_consensus.safety.liveness import Liveness
-from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.safety.vehicle import LIFT
 from swarm_consensus.utilities.arrays import Vector
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.flight.terrain import Terrain
 
 FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
 _NOISE: Final = 0.05  # m

@@ -7,7 +7,7 @@ relayed by a third robot; the newest state counts (`KnownPlaces`).
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
@@ -28,7 +28,6 @@ from swarm_consensus.safety.link_maintenance import LinkMaintenance
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.lost_robots import LostRobots
 from swarm_consensus.safety.margins import Margins
-from swarm_consensus.safety.rules.rovers.teammates.pairing import Pairing
 from swarm_consensus.safety.tracking_monitor import max_extra_error
 from swarm_consensus.safety.travel import farthest_travel
 from swarm_consensus.utilities.arrays import Array, Vector
@@ -53,10 +52,8 @@ class PeerTable:
         self.places = KnownPlaces(config)
         self.here = self.places.here
         self.margins = Margins(config)
-        teammates = config.teammates
-        self.pairing = (
-            None if teammates is None else Pairing(config, teammates, self.places, self.margins, self.liveness)
-        )
+        self.state_lifetime: int | None = None  # ticks; set by a rule that keeps robots apart without the motion lease
+        self.is_sensed: Callable[[int], bool] = lambda robot: False  # a rule avoids that robot wherever it is
         self._advertisements = Advertisements()
         self.silent = LostRobots(config, self.places, self.liveness, self._advertisements)
         self.census = PeerCensus(config.index)
@@ -69,6 +66,8 @@ class PeerTable:
         self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
         self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
         self.is_apart = False  # it is there, and ignores theirs
+        self.reserves = False  # this robot's setpoint descends while its vehicle hovers
+        self.is_other_grounded = False  # the only other robot is a drone on the ground
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self._measure()
         self.walls = _sight(config, self) if config.blocking else None
@@ -322,8 +321,8 @@ class PeerTable:
             self.here.trail(x, y, z)
         if self.is_apart and self.links.maintained:
             self.links.drop_all()
-        if self.pairing is not None:
-            self._leave_to_scanners(tick - self.pairing.keep)
+        if self.state_lifetime is not None:
+            self._drop_states_before(tick - self.state_lifetime)
         self._mark_lost(tick)
         if not self.census.is_current:
             self._note_known()
@@ -333,9 +332,10 @@ class PeerTable:
             is_covered = self.silent.is_covered(robot) or (self.is_apart and not self.liveness.quorate(tick))
             if is_covered:
                 self.places.travel_ticks[robot] = 0
-            else:  # a robot that its scanners keep apart needs no lease, so it may not have stopped
-                is_leased = self.pairing is None
-                self.places.travel_ticks[robot] = self.silent.travel_ticks(robot, tick) if is_leased else FOR_EVER
+            elif self.is_leased:
+                self.places.travel_ticks[robot] = self.silent.travel_ticks(robot, tick)
+            else:  # it may not have stopped
+                self.places.travel_ticks[robot] = FOR_EVER
         if self.silent.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
@@ -345,7 +345,7 @@ class PeerTable:
             self.sensed.update(tick, self.is_at_state(self._own) and not self.links.suspended)
         self._turn_links(setpoint, tick)
 
-    def _leave_to_scanners(self, oldest: int) -> None:
+    def _drop_states_before(self, oldest: int) -> None:
         """Drop the states from before a tick, and need no others of these robots."""
         for robot in range(int(self.places.count)):
             is_old = max(self.newest(robot), self.liveness.boot) < oldest
@@ -436,6 +436,11 @@ class PeerTable:
     def is_stationary(self, robot: int) -> bool:
         """Return whether a robot is lost, and known to have stopped."""
         return self.places.travel_ticks[robot] != FOR_EVER
+
+    @property
+    def is_leased(self) -> bool:
+        """Whether robots need the motion lease to move."""
+        return self.state_lifetime is None
 
     @property
     def heard(self) -> Sequence[int]:

@@ -1,8 +1,4 @@
-"""A territory: a polygon that contains one robot's body, and no other robot, at any altitude.
-
-Its border is a fence for its holder and a wall for all others. Each robot keeps its own clearance from the border, so
-two robots on different sides of it are separated as in S2, whatever they know of each other.
-"""
+"""The record of a territory in frames and statuses: a polygon that contains one robot's body, and no other robot."""
 
 from __future__ import annotations
 
@@ -16,12 +12,6 @@ import shapely
 from msgspec import Meta
 
 from swarm_consensus.network.frame import Anchor, Bitmap, Count, Index
-from swarm_consensus.safety.config import Peer
-from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.limits import Limit
-from swarm_consensus.safety.obstacles import convex_pieces
-from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.walls import WallPiece, keep_clear
 
 CORNERS: Final = 48  # of a territory, including those of its holes
 Ring: TypeAlias = Annotated[tuple[Annotated[int, Meta(ge=-(10**9), le=10**9)], ...], Meta(max_length=2 * CORNERS)]
@@ -84,44 +74,3 @@ def rings_of(shape: shapely.Polygon) -> Rings:
     """Round a polygon, m, for the radio."""
     corners = [np.round(100.0 * shapely.get_coordinates(ring)[:-1]) for ring in shapely.get_rings(shape)]
     return tuple([tuple(ring.astype(int).ravel().tolist()) for ring in corners])
-
-
-def footprint(peer: Peer) -> float:
-    """Return the horizontal distance from a robot's segment within which its body stays, m."""
-    return peer.radius + peer.reach + peer.localisation[0]
-
-
-def segment_of(robot: RobotPlace) -> shapely.Geometry:
-    """Return a robot's segment in the plane."""
-    ends = [(robot.x, robot.y), (robot.u, robot.v)]
-    return shapely.points(ends[0]) if ends[0] == ends[1] else shapely.linestrings(ends)
-
-
-class Border:
-    """The constraints that keep a robot inside a polygon, or outside it."""
-
-    def __init__(self, shape: shapely.Polygon, limit: Limit, inside: bool) -> None:
-        self.closed = shape.envelope.buffer(1.0, join_style="mitre").difference(shape) if inside else shape
-        shapely.prepare(self.closed)
-        self._shape = shape
-        self._inside = inside
-        self.limit = limit
-        outlines = [shapely.get_coordinates(piece)[:-1].tolist() for piece in convex_pieces(self.closed)]
-        self._pieces = [WallPiece([(x, y) for x, y in corners], np.inf, limit) for corners in outlines]
-
-    def is_crossed(self, segment: shapely.Geometry) -> bool:
-        """Return whether any point of a segment is on the border or on its wrong side."""
-        return bool(not self._shape.contains_properly(segment) if self._inside else self._shape.intersects(segment))
-
-    def keep(
-        self,
-        into: Constraints,
-        own: RobotPlace,
-        segment: shapely.Geometry,
-        clearance: float,
-        horizon: float,
-        gain: float,
-    ) -> None:
-        """Add the constraints for a segment that has not crossed; the arguments are those of `FreeSpace.keep_clear`."""
-        if shapely.dwithin(self.closed, segment, clearance + horizon):
-            keep_clear(self._pieces, into, own, clearance, clearance + horizon, gain)

@@ -14,6 +14,7 @@ CALM = 0.5  # gain times lag; above it a vehicle oscillates about its setpoint, 
 LIFT = 0.5  # m, least height of a take-off: autopilots do not detect a lower one reliably
 CREEP = 0.25  # creeping speed as a share of the top speed
 LEAST_CREEP = 0.05  # m, least default bound at creeping speed: odometry noise does not shrink with speed
+OLDEST_ODOMETRY_S = 0.5  # older odometry is stale, by its arrival or by its stamp
 RESERVE = 1.3  # factor by which a command may exceed the speed limit, so that a vehicle can catch up
 _POST = 0.1  # m, width of a blind sector in which no robot can hide
 

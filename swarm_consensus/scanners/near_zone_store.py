@@ -28,7 +28,7 @@ class NearZoneStore:
         self._rate = config.rate
         self._perception = perception
         self._disk = disk
-        self._is_marked = perception.has_scanners and bool(disk.load(FILE))  # by the last write
+        self._is_marked = bool(disk.load(FILE))  # by the last write
         self._receipt: Receipt = None  # of that write
         self._clear = 0  # ticks for which the zones have been clear
         self._asked: int | None = None  # tick since which the status has asked for a confirmation

@@ -10,6 +10,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.tracking.odometry_checks import position_error
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.rules.scans.scan import Scan
 
@@ -23,9 +24,8 @@ _BEAMS: Final = 120  # at most this many of a scan are tested
 
 class ScanMatch:
     def __init__(self, config: AgentConfig) -> None:
-        self._config, vehicle = config, config.vehicle
-        # m; without a bound on the position error, the tracking error bound covers it
-        self.error: float = vehicle.localisation[0] or vehicle.tracking
+        self._config = config
+        self._error = position_error(config.vehicle)  # m
         self._walls = PerSite(config, lambda: shapely.STRtree([shapely.Polygon(e.polygon) for e in config.walls]))
 
     def confirms(self, scan: Scan) -> bool:
@@ -41,7 +41,7 @@ class ScanMatch:
         ranges, angles = scan.ranges[::stride], scan.angles()[::stride]
         is_valid = ~np.isnan(ranges)
         ranges, angles = np.minimum(ranges[is_valid], min(scan.range_max, _FARTHEST)), angles[is_valid]
-        error = self.error + vehicle.scanners[scan.scanner].error + _MAP
+        error = self._error + vehicle.scanners[scan.scanner].error + _MAP
         height = scan.position[2] + vehicle.headroom if vehicle.dims == 3 else vehicle.height
         origin, ahead = complex(scan.position[0], scan.position[1]), np.exp(1j * angles)
         passes = ranges > error

@@ -16,9 +16,9 @@ from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.rovers.destination import Destination
-from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
+from swarm_consensus.safety.rules.rovers.clearances import uses_passages
 from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point

@@ -7,10 +7,10 @@ from typing import Final
 
 import shapely
 
+from swarm_consensus.flight.sortie import SortieControl
 from swarm_consensus.motion.excursion import Excursion, ExcursionPlan
 from swarm_consensus.motion.planning.budget import PER_TICK
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.rules.territories.rule import Territories

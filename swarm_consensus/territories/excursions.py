@@ -13,17 +13,11 @@ from typing import Final
 import numpy as np
 import shapely
 
+from swarm_consensus.flight.sortie import SortieControl
 from swarm_consensus.motion.excursion import PACE, SPARE_S, ExcursionPhase, ExcursionPlan, round_trip
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import unpack_ids
-from swarm_consensus.robot.active_orders import ActiveOrders
-from swarm_consensus.robot.admission.interface import Admission
-from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.intents import Intents
-from swarm_consensus.robot.life.control import SortieControl
-from swarm_consensus.robot.peers.neighbours import Neighbours
-from swarm_consensus.robot.planning.navigation import PathPlanner
-from swarm_consensus.robot.plugins.components import Components
+from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Stage
 from swarm_consensus.safety.reasons import Hold, Reason
@@ -35,7 +29,7 @@ from swarm_consensus.territories.shapes import AT_PAD, TerritoryShapes
 from swarm_consensus.territories.voters import Voters
 from swarm_consensus.utilities.arrays import Array
 
-_NARROW_S: Final = 5.0  # between two releases of the corridor behind it
+_NARROW_S: Final = 5.0  # between two releases of the way behind it
 _STUCK_S: Final = 20.0  # without progress on its way back, after which it releases the territory wherever it can
 _THERE: Final = 0.15  # m
 _NEAR: Final = 0.9  # share of a link's maximum length, at which it certainly forms
@@ -48,18 +42,8 @@ RETURNING: Final = Hold(Reason.PARTING, "returning to the others")
 class ExcursionControl:
     """Call `observe` in each tick, after the life cycle. It sets `hold`, and `goal`, (3,) m, for the way back."""
 
-    def __init__(
-        self,
-        config: AgentConfig,
-        territories: Territories,
-        neighbours: Neighbours,
-        planner: PathPlanner,
-        sortie: SortieControl,
-        orders: ActiveOrders,
-        systems: Components,
-        admission: Admission,
-        intents: Intents,
-    ) -> None:
+    def __init__(self, robot: Parts, territories: Territories, sortie: SortieControl) -> None:
+        config, neighbours, planner = robot.config, robot.neighbours, robot.planner
         self._config = config
         self._rate = config.rate
         self._speed = config.roster[config.index].speed
@@ -67,16 +51,19 @@ class ExcursionControl:
         self._territories = territories
         self._shapes = TerritoryShapes(config, neighbours, planner)
         self._voters = Voters(config, territories, neighbours)
-        self._claims = ClaimDrawing(config, territories, self._shapes, self._voters, planner.excursion, sortie, systems)
+        self._claims = ClaimDrawing(
+            config, territories, self._shapes, self._voters, planner.excursion, sortie, robot.systems
+        )
         self._links = LinkDrag(config, sortie)
         self._planner = planner
         self._sortie = sortie
-        self._orders = orders
-        self._admission = admission
-        self._intents = intents
+        self._life = robot.life
+        self._orders = robot.orders
+        self._admission = robot.admission
+        self._intents = robot.intents
         self.hold: Hold | None = None
         self.goal: Array | None = None
-        self._behaviour = orders.task.behaviour  # under which the plan was made
+        self._behaviour = robot.orders.task.behaviour  # under which the plan was made
         self._since = 0  # tick of the last change of phase
         self._way_back = ProgressWatch(_THERE)
         self._held_since = 0  # tick
@@ -88,7 +75,7 @@ class ExcursionControl:
         excursion, territories = self._excursion, self._territories
         if now.tick % max(self._rate // 2, 1) == 0 and self._config.roster[self._config.index].lands:
             self._count_voters(now)
-        may_leave = excursion.longest or excursion.plan or self._sortie.has_goal or self._config.battery
+        may_leave = excursion.longest or excursion.plan or self._life.has_goal or self._config.battery
         if not (territories.is_used or may_leave or self._claims.is_drawing):
             return
         self.hold = None
@@ -126,7 +113,7 @@ class ExcursionControl:
         is_exposed = depends and self._voters.needs_grounded(counts_holders=False)
         if now.neighbours.liveness.has_quorum and now.neighbours.liveness.has_lease:
             self._excursion.needs_grounded = is_exposed and self._voters.needs_grounded(counts_holders=True)
-            self._sortie.faults.expects_battery_change = is_exposed
+            self._life.faults.expects_battery_change = is_exposed
         if self._territories.is_ready:
             self._excursion.abandoned = {each.robot: each.shape for each in self._voters.lost_holders(now.tick)}
 
@@ -176,7 +163,7 @@ class ExcursionControl:
         goal = task.goal if dock is None else dock
         aim = home or (None if goal is None else (float(goal[0]), float(goal[1])))
         excursion.is_held_back = self._links.holds_back(now, aim, excursion.is_held_back)
-        if now.tick < self._claims.retry or not self._territories.is_ready or self._sortie.hold() is not None:
+        if now.tick < self._claims.retry or not self._territories.is_ready or self._life.hold() is not None:
             return
         if home is not None:
             excursion.plan = None
@@ -258,7 +245,7 @@ class ExcursionControl:
             self._territories.release()
         elif is_down or goes_home or not own.due:
             self._leave_for_good(now, own, goes_home, is_down)
-        elif not self._sortie.has_goal or home is not None:
+        elif not self._life.has_goal or home is not None:
             self._return_in_time(now, own, home is not None)
 
     def _is_obsolete(self, plan: ExcursionPlan | None) -> bool:
@@ -304,8 +291,8 @@ class ExcursionControl:
         """Give up the way that is behind the robot, and at its end all but the place where it stands."""
         sortie = self._sortie
         self._excursion.plan = None
-        is_over = is_down or not sortie.has_goal or (self._orders.halted is not None and not goes_home)
-        if not (is_down or sortie.has_goal) and self._risks_its_way_home() and sortie.return_unless_it_can_wait():
+        is_over = is_down or not self._life.has_goal or (self._orders.halted is not None and not goes_home)
+        if not (is_down or self._life.has_goal) and self._risks_its_way_home() and sortie.return_unless_it_can_wait():
             return
         if is_over and self._territories.release():
             return

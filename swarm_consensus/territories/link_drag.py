@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from swarm_consensus.flight.sortie import SortieControl
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.tick_context import TickContext
 
 _HELD_S: Final = 3.0  # for which links hold a robot back before it asks for a territory

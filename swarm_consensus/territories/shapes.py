@@ -13,7 +13,8 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.safety.clearances import CLEARANCE
-from swarm_consensus.safety.territory import CORNERS, footprint, segment_of
+from swarm_consensus.safety.rules.territories.border import footprint, segment_of
+from swarm_consensus.safety.territory import CORNERS
 from swarm_consensus.utilities.work import Work
 
 AT_PAD: Final = 1.0  # m from its pad, within which a drone that is cut off lands where it should

@@ -24,8 +24,9 @@ from swarm_consensus.run import run_record
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
+from swarm_consensus.safety.rules.territories.border import Border
 from swarm_consensus.safety.rules.territories.rule import Territories
-from swarm_consensus.safety.territory import Border, ClaimStage, Territory, rings_of
+from swarm_consensus.safety.territory import ClaimStage, Territory, rings_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord

@@ -16,9 +16,10 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.clearances import parking_clearance, wall_clearance
+from swarm_consensus.safety.clearances import parking_clearance
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.shield import Shield
 
 CONTROL = {"starts": "anywhere", "max_age_s": 0.5, "lost_after_s": 1.5, "absent_after_s": 2, "redundancy": 0}

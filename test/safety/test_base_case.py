@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 from safety.lone_shield import EAST, NORTH, LoneShield
 
-from swarm_consensus.safety.clearances import CLEARANCE, wall_clearance
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules import wall_clearance
 
 WALL = {"polygon_m": [[2, -1], [3, -1], [3, 1], [2, 1]]}
 VAGUE = {"vague": {"kind": "rover", "like": "rover", "speed_m_s": 0.4, "localisation_m": [1.0, 0.0]}}

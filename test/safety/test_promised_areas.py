@@ -14,9 +14,9 @@ from two_halls import OPERATED, box, order, until
 from swarm_consensus import Simulation
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, message_in
-from swarm_consensus.robot.messages import SpeedRule
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.rules.rovers.teammates.promised_areas import TOPIC, PromisedArea, PromisedAreas
 from swarm_consensus.safety.span import RobotPlace

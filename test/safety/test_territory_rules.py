@@ -7,7 +7,8 @@ import shapely
 from safety.lone_shield import EAST, SOUTH, LoneShield
 
 from swarm_consensus.network.frame import pack_ids
-from swarm_consensus.safety.territory import ClaimStage, Territory, footprint, rings_of
+from swarm_consensus.safety.rules.territories.border import footprint
+from swarm_consensus.safety.territory import ClaimStage, Territory, rings_of
 
 OWN = shapely.box(-2, -2, 2, 2)
 OVERLAPPING = shapely.box(1.5, -2, 5, 5)

@@ -18,10 +18,11 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.following import Traits, admitted_share
 from swarm_consensus.robot.vehicle import VEHICLES
-from swarm_consensus.safety.clearances import CLEARANCE, wall_clearance
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.obstacles import Prism, fence_corners
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.utilities.arrays import spatial

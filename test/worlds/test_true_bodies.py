@@ -14,8 +14,8 @@ from site_updates import settle
 
 from swarm_consensus import Simulation
 from swarm_consensus.rovers.docking import _course_error
-from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.rovers.clearances import uses_passages
 from swarm_consensus.scenario.checks.places import station_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.models import model_of

@@ -10,10 +10,12 @@ import shapely
 
 from swarm_consensus.motion.planning.free_space import walls_of
 from swarm_consensus.motion.planning.straight_passages import Clearances, StraightPassages, passages_among
-from swarm_consensus.safety.clearances import turning_clearance, uses_passages, wall_clearance
+from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.rules.rovers.body.shape import STEERING, BodyShape
+from swarm_consensus.safety.rules.rovers.clearances import uses_passages
 from swarm_consensus.utilities.arrays import Array
 
 

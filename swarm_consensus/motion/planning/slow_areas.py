@@ -10,8 +10,8 @@ import shapely
 from swarm_consensus.motion.planning.passage import passages_of
 from swarm_consensus.motion.planning.straight_passages import StraightPassages
 from swarm_consensus.motion.planning.zone_costs import SlowArea
-from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.rules.rovers.clearances import uses_passages
 
 _LINING_UP_S: Final = 4.0  # that a rover loses in front of a passage and behind it
 _EDGE: Final = 0.03  # m by which a path may lie beside a passage's band

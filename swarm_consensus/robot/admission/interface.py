@@ -8,13 +8,13 @@ from typing import Final
 from msgspec import Raw
 
 from swarm_consensus.network.decoded_frame import DecodedFrame
-from swarm_consensus.robot.life.control import SortieControl
+from swarm_consensus.robot.life.control import LifeControl
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.witness import PoseWitness
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.scans.perception import Perception
 
 LEAVING: Final = Hold(Reason.LEFT, "shutting down")
 
@@ -49,12 +49,12 @@ class Admission:
         return True
 
     def place(
-        self, pose: VehiclePose, neighbours: Neighbours, scans: Perception, sortie: SortieControl, tick: int
+        self, pose: VehiclePose, neighbours: Neighbours, witness: PoseWitness, life: LifeControl, tick: int
     ) -> bool:
         """Check the start pose; return whether the setpoint must be put at the vehicle."""
         return False
 
-    def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
+    def observe(self, neighbours: Neighbours, life: LifeControl, systems: Components, tick: int) -> None:
         """Advance the protocol. `neighbours` must be up to date."""
 
     def unacknowledged(self) -> Hold | None:

@@ -1,13 +1,12 @@
 """Detects a wrong odometry frame at the start of a robot that may start anywhere.
 
 No start position is known to compare with, so the pose is compared with the fence, the known walls, the running robots
-and the scans. Each test allows for the vehicle's error bounds. A wrong pose that contradicts none of them passes.
+and a `PoseWitness`. Each test allows for the vehicle's error bounds. A wrong pose that contradicts none of them passes.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -16,15 +15,14 @@ import shapely
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.robot.tracking.odometry_checks import astray
+from swarm_consensus.robot.tracking.odometry_checks import astray, position_error
+from swarm_consensus.robot.tracking.witness import PoseWitness
 from swarm_consensus.safety.per_site import PerSite
-from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.scans.scan import Scan
-from swarm_consensus.scanners.scan_match import CONTRADICTED, ScanMatch, is_evidence
+from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.utilities.arrays import Vector
 
 _NOISE: Final = 0.1  # m or rad
-_REPAIR: Final = "correct its localisation"
+REPAIR: Final = "correct its localisation"
 
 
 @dataclass(slots=True)
@@ -36,43 +34,27 @@ class _Overlap:
 
 
 class StartCheck:
-    """Call `fault` in every tick until the robot is admitted.
-
-    Attributes
-    ----------
-    reason
-        The kind of the last fault: MISPLACED, or NO_SCAN while no scan has been compared with the map.
-    """
+    """Call `fault` in every tick until the robot is admitted."""
 
     def __init__(self, config: AgentConfig) -> None:
         self._config = config
-        self._match = ScanMatch(config)
         self._walls = PerSite(config, lambda: shapely.STRtree([shapely.Polygon(e.polygon) for e in config.obstacles]))
         self._fence = PerSite(config, lambda: shapely.Polygon(config.fence))
         self._last: VehiclePose | None = None
         self._since = 0  # tick of the first pose, or of its last jump
         self._compared: dict[int, int] = {}  # by robot index: that tick, when its state was last compared
         self._overlaps: dict[int, _Overlap] = {}  # by robot index
-        self._scans: dict[int, str] = {}  # by scanner: the fault of its last scan since then
-        self.reason = Reason.MISPLACED
 
-    def fault(self, pose: VehiclePose, neighbours: Neighbours, scans: Sequence[Scan]) -> str:
-        """Return the status text for an implausible pose, or ''. `scans` are this tick's, `cleaned`."""
-        config = self._config
+    def fault(self, pose: VehiclePose, neighbours: Neighbours, witness: PoseWitness) -> Hold | None:
+        """Return why the pose is implausible, or cannot be tested yet; None if it has passed."""
         if self._has_jumped(pose):
             self._since = pose.odometry.tick
-            self._scans = {}
+            witness.forget()
         self._last = pose
-        self.reason = Reason.MISPLACED
-        for scan in scans:
-            if config.walls and scan.time >= (self._since - 0.5) * config.period:
-                self._scans[scan.scanner] = self._scan_fault(scan)
+        objection = witness.objection(self._since)
         overlap = self._overlap(pose.position, neighbours)
-        fault = self.place_fault(pose) or overlap or next(filter(None, self._scans.values()), "")
-        if not fault and config.walls and len(self._scans) < len(config.vehicle.scanners):
-            self.reason = Reason.NO_SCAN
-            return "waiting for a scan to compare with the map"
-        return fault
+        text = self.place_fault(pose) or overlap
+        return Hold(Reason.MISPLACED, text) if text else objection
 
     def has_compared(self, neighbours: Neighbours) -> bool:
         """Return whether `fault` has had a state of each running robot that is newer than this robot's pose."""
@@ -82,15 +64,15 @@ class StartCheck:
         """Return the status text for a position outside the fence, inside an obstacle or too high; or ''."""
         config, vehicle, (x, y, z) = self._config, self._config.vehicle, pose.position
         # A robot that is parked against a wall has its centre at least half its bounding radius from it.
-        around = shapely.Point(x, y).buffer(max(self._match.error - 0.5 * vehicle.radius, 1e-3))
+        around = shapely.Point(x, y).buffer(max(position_error(vehicle) - 0.5 * vehicle.radius, 1e-3))
         fence, walls = self._fence(), self._walls()
         if not (fence.is_empty or fence.intersects(around)):
             distance = fence.distance(shapely.Point(x, y))
-            return f"{_says(x, y)}, {distance:.1f} m outside the fence: {_REPAIR}, or carry it inside"
+            return f"{reported_place(x, y)}, {distance:.1f} m outside the fence: {REPAIR}, or carry it inside"
         top = z + vehicle.headroom if vehicle.dims == 3 else 0.0
         near = [each for each in walls.query(around).tolist() if config.obstacles[each].height > top]
         if near and shapely.union_all(walls.geometries[near]).covers(around):
-            return f"{_says(x, y)}, inside an obstacle of the world file: {_REPAIR}, or carry it out"
+            return f"{reported_place(x, y)}, inside an obstacle of the world file: {REPAIR}, or carry it out"
         return astray(pose.odometry, config)
 
     def _has_jumped(self, pose: VehiclePose) -> bool:
@@ -124,8 +106,8 @@ class StartCheck:
             if math.dist(place[:2], known.place[:2]) <= self._least(robot) + self._config.vehicle.localisation[0]:
                 name = roster[robot].name
                 return (
-                    f"{_says(place[0], place[1])}, where {name} has reported itself: localise both in the world frame;"
-                    " restart this robot's node if its position is right"
+                    f"{reported_place(place[0], place[1])}, where {name} has reported itself: localise both in the"
+                    " world frame; restart this robot's node if its position is right"
                 )
             del self._overlaps[robot]
         return ""
@@ -143,20 +125,6 @@ class StartCheck:
         z, (low, high) = place[2] if vehicle.dims == 3 else vehicle.height, sorted((places.z[robot], places.w[robot]))
         return (vehicle.dims == 2 and not peer.flies) or max(low - z, z - high) < vehicle.radius + peer.radius
 
-    def _scan_fault(self, scan: Scan) -> str:
-        """Return the status text for a scan in which too many beams pass through known walls, or ''.
 
-        A short beam proves nothing, since something that is not on the map may have stopped it.
-        """
-        reached, passed = self._match.crossings(scan)
-        least = CONTRADICTED * (0.5 if self._scans.get(scan.scanner) else 1.0)  # so that noise clears no fault
-        if passed < least * reached or not is_evidence(passed, scan):
-            return ""
-        return (
-            f"{_says(scan.position[0], scan.position[1])}, but {100 * passed / reached:.0f} % of the beams that reach "
-            f"a known wall pass through it: {_REPAIR}, the scanner's mounting pose or the map"
-        )
-
-
-def _says(x: float, y: float) -> str:
+def reported_place(x: float, y: float) -> str:
     return f"odometry reports {round(x, 1) + 0.0:.1f}, {round(y, 1) + 0.0:.1f}"  # without a sign that flickers at zero

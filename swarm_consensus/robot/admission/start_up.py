@@ -17,15 +17,15 @@ from swarm_consensus.robot.admission.roll_call import TOPIC, RollCall
 from swarm_consensus.robot.admission.start_check import StartCheck
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.life.control import SortieControl
+from swarm_consensus.robot.life.control import LifeControl
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import astray
+from swarm_consensus.robot.tracking.witness import PoseWitness
 from swarm_consensus.safety.config import start_tolerance
 from swarm_consensus.safety.ledger import Ledger, Seat
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.scans.perception import Perception
 from swarm_consensus.utilities.arrays import Vector
 
 _IGNORED: Final = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)"
@@ -39,7 +39,7 @@ def admission_for(config: AgentConfig, disk: Disk, on_growth: Callable[[], None]
 
 def _needs_no_majority(config: AgentConfig, neighbours: Neighbours, tick: int) -> bool:
     """Return whether a member starts unacknowledged, because scanners keep the robots apart and it has waited."""
-    return config.teammates is not None and tick >= neighbours.liveness.boot + config.absent_after
+    return not neighbours.is_leased and tick >= neighbours.liveness.boot + config.absent_after
 
 
 class FixedStart(Admission):
@@ -57,9 +57,9 @@ class FixedStart(Admission):
         return True
 
     def place(
-        self, pose: VehiclePose, neighbours: Neighbours, scans: Perception, sortie: SortieControl, tick: int
+        self, pose: VehiclePose, neighbours: Neighbours, witness: PoseWitness, life: LifeControl, tick: int
     ) -> bool:
-        if sortie.resumes_flight and not self._config.restarted:  # a reboot in the air: go on as with ``rejoin``
+        if life.resumes_flight and not self._config.restarted:  # a reboot in the air: go on as with ``rejoin``
             self._config = replace(self._config, start=None)
             self._roll_call = RollCall(self._config)
             self.out = False
@@ -74,7 +74,7 @@ class FixedStart(Admission):
         self.misplaced = Hold(Reason.MISPLACED, fault) if fault else None
         return True
 
-    def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
+    def observe(self, neighbours: Neighbours, life: LifeControl, systems: Components, tick: int) -> None:
         self._roll_call.observe(neighbours, tick)
         self.out = self._roll_call.out
         self.hold = None
@@ -130,30 +130,28 @@ class OpenStart(Admission):
         return is_usable
 
     def place(
-        self, pose: VehiclePose, neighbours: Neighbours, scans: Perception, sortie: SortieControl, tick: int
+        self, pose: VehiclePose, neighbours: Neighbours, witness: PoseWitness, life: LifeControl, tick: int
     ) -> bool:
         """Take the start from the odometry, which may still be corrected, until the others have acknowledged it."""
         check, known, vehicle = self._check, self._announced, self._config.vehicle
         if self.out or self.leaves is not None:
             return False
-        fault = check.fault(pose, neighbours, scans.newest)
+        fault = check.fault(pose, neighbours, witness)
         tolerance = start_tolerance(vehicle.reach, vehicle.localisation[0])
         if known is not None and self.started and not fault and math.dist(known, pose.position) <= tolerance:
             return False
         self._announced = pose.position
         if known is not None and (self.started or not fault):
             self._membership.announce(tick)
-            sortie.forget_start()
+            life.forget_start()
         self.started = not fault
-        self.misplaced = Hold(check.reason, fault) if fault else None
-        if check.reason is Reason.NO_SCAN and scans.fault is not None:
-            self.misplaced = scans.fault
+        self.misplaced = fault
         return True
 
-    def observe(self, neighbours: Neighbours, sortie: SortieControl, systems: Components, tick: int) -> None:
+    def observe(self, neighbours: Neighbours, life: LifeControl, systems: Components, tick: int) -> None:
         """Advance the protocol. A retired drone leaves once it has landed."""
         membership = self._membership
-        if membership.is_retired and (sortie.vehicle.state is None or not sortie.life.active):
+        if membership.is_retired and (life.vehicle.state is None or not life.cycle.active):
             membership.leave()
         needs_no_check = membership.out or membership.is_leaving or self._config.is_computer
         is_checked = needs_no_check or self._check.has_compared(neighbours)

@@ -46,7 +46,7 @@ class TakenOutRobots:
         self._widen(neighbours, off_floor)
         declared = taken_out(self._config, self._orders, neighbours)
         self.names = tuple([self._config.roster[robot].name for robot in declared])
-        if neighbours.pairing is not None:  # scanners keep the robots apart, and no space is closed
+        if not neighbours.is_leased:  # scanners keep the robots apart, and no space is closed
             return
         self._announce_return(neighbours, tick)
         for robot in sorted(self._dropped):

@@ -116,6 +116,11 @@ class MissionSource:
             with suppress(PluginError):  # the old one goes on, and stops the robot if it fails
                 self.behaviour = RunningBehaviour(self._briefing(), self._config)
 
+    @property
+    def behaviour_name(self) -> str:
+        name: str = self._orders.task.behaviour
+        return name
+
     def intent(self) -> Intent | None:
         return self._intent
 

@@ -2,97 +2,21 @@
 
 from __future__ import annotations
 
-import math
-
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.flight.airspace import Airspace
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.active_orders import ActiveOrders
-from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.intents import Intent, Source
-from swarm_consensus.robot.life.control import SortieControl
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import context_of, whole
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.vehicle import SINKING
-from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.territories.excursions import ExcursionControl
-from swarm_consensus.utilities.arrays import Vector, norm
-
-
-class GivingWay:
-    """Leaves the space that another drone needs. Call `look_out` in each tick."""
-
-    def __init__(self, config: AgentConfig, neighbours: Neighbours, geofence: Geofence, airspace: Airspace) -> None:
-        self.source = Source.GIVING_WAY
-        self._config = config
-        self._neighbours = neighbours
-        self._geofence = geofence
-        self._airspace = airspace
-        self._velocity: Vector = (0.0, 0.0, 0.0)  # m/s
-        self.cause: Hold | None = None  # None unless it gives way
-
-    def look_out(self, may_move: bool) -> None:
-        gives_way = self._neighbours.has_cylinders and may_move
-        way_out = self._airspace.give_way(self._neighbours, self._geofence.band) if gives_way else None
-        self.cause = None
-        if way_out is not None:
-            name = self._config.roster[way_out[0]].name
-            self._velocity = way_out[1]
-            self.cause = Hold(Reason.GIVING_WAY, f"giving way to {name}", name)
-
-    def intent(self) -> Intent | None:
-        return None if self.cause is None else Intent(steer=self._steer)
-
-    def _steer(self, situation: Situation) -> Override:
-        velocity = np.array(self._velocity[: len(situation.position)])
-        return Override(PreferredVelocity(velocity, arrived=False, pushing=True), hurries=True, yields=False)
-
-
-class ExcursionReturn:
-    """Takes the robot from its territory back to the others."""
-
-    def __init__(self, excursions: ExcursionControl, mission: MissionSource) -> None:
-        self.source = Source.EXCURSION
-        self._excursions = excursions
-        self._mission = mission
-
-    def intent(self) -> Intent | None:
-        return None if self._excursions.goal is None else Intent(steer=self._steer)
-
-    def _steer(self, situation: Situation) -> Override:
-        assert self._excursions.goal is not None
-        return Override(self._mission.travel(situation, self._excursions.goal), hurries=True, yields=False)
-
-
-class SortieFlight:
-    """Flies the climb, the return and the landing of the life cycle."""
-
-    def __init__(self, speed: float, sortie: SortieControl, mission: MissionSource) -> None:
-        self.source = Source.SORTIE
-        self._speed = speed  # m/s
-        self._sortie = sortie
-        self._mission = mission
-
-    def intent(self) -> Intent | None:
-        return Intent(steer=self._steer) if self._sortie.has_goal else None
-
-    def _steer(self, situation: Situation) -> Override:
-        context = context_of(situation)
-        goal = self._sortie.goal(context)
-        if not self._sortie.is_vertical:
-            return Override(self._mission.travel(situation, goal), hurries=True, yields=False)
-        x, y, z = (goal - context.reference).tolist()
-        speed = min(self._speed, math.sqrt(max(norm(x, y, z), 1.0) * self._mission.braking))
-        velocity = saturate(np.array([x, y, max(z, -SINKING * self._speed)]), speed)
-        return Override(PreferredVelocity(velocity, arrived=False, keeps_course=True), hurries=True, yields=False)
 
 
 class OrderedDescent:

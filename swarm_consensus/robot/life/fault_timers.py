@@ -55,9 +55,11 @@ class FaultTimers:
         """Whether the battery has stopped reporting, so that the drone cannot tell when to return."""
         return self._no_charge_ticks > _NO_CHARGE_S * self._config.rate
 
-    def update(self, is_cut_off: bool, is_in_failsafe: bool, is_below_floor: bool) -> None:
+    def note_height(self, is_below_floor: bool) -> None:
         """A drone that `is_below_floor` may only climb, which a neighbour can prevent for good."""
         self._low_ticks = self._low_ticks + 1 if is_below_floor else 0
+
+    def update(self, is_cut_off: bool, is_in_failsafe: bool) -> None:
         self.cut_off_ticks = self.cut_off_ticks + 1 if is_cut_off else 0
         self._failsafe_ticks = self._failsafe_ticks + 1 if is_in_failsafe else 0
         self._error_ticks += self._errors.hold is not None

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import math
+from typing import Final
 
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import takeoff_altitude
+
+NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
 
 
 class Pad:

@@ -9,7 +9,7 @@ A multirotor above or below its altitude band also counts as outside: one that r
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 import shapely
@@ -17,8 +17,10 @@ import shapely
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.obstacles import Enclosure, FreeSpace
-from swarm_consensus.safety.rules.flight.terrain import GroundRule, Terrain
 from swarm_consensus.utilities.arrays import Array, Vector
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.flight.terrain import GroundRule, Terrain
 
 DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims
 ANEW: Final = 5.0  # s after which a robot that is still outside picks a new target

@@ -19,7 +19,7 @@ from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.filter import Closed
+from swarm_consensus.safety.limits import Closed
 from swarm_consensus.utilities.arrays import Array
 
 __all__ = ["Closed", "Override", "Priority", "Subscriber", "Switch", "SystemComponent", "VelocityConstraint"]

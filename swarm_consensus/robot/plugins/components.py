@@ -24,8 +24,7 @@ from swarm_consensus.robot.plugins.released_hooks import ReleasedHooks, override
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.filter import Closed
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import Closed, Limit
 from swarm_consensus.utilities.arrays import Array, Vector
 from swarm_consensus.utilities.plugins import PluginError
 

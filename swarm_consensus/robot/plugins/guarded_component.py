@@ -24,8 +24,7 @@ from swarm_consensus.robot.plugins.hooks import Hooks
 from swarm_consensus.robot.plugins.read_only import ReadOnly, context_for_user
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.filter import Closed
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import Closed, Limit
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, encodable, where
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import ActiveOrders
@@ -18,14 +18,14 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.rovers.site_switch import SiteSwitch
+from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.ledger import Ledger
-from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.rules.rovers.teammates.promised_areas import PromisedAreas
-from swarm_consensus.safety.rules.rovers.zones import ZoneRule
-from swarm_consensus.safety.rules.territories.rule import Territories
 
-_UNSET: Any = None
+if TYPE_CHECKING:
+    from swarm_consensus.rovers.site_switch import SiteSwitch
+    from swarm_consensus.safety.rules.territories.rule import Territories
+
+_Kind = TypeVar("_Kind")
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,14 +44,12 @@ class RobotContext:
     components: Components  # those created so far; shipped systems come first
     progress: ProgressMonitor
     fleet: Ledger  # read only; with ``starts: file`` every robot is a member
-    territories: Territories = _UNSET  # to leave radio range, ask ``planner.excursion``
-    zones: ZoneRule | None = None  # None without zones, and for a user's system
+    territories: Territories  # to leave radio range, ask ``planner.excursion``
+    rules: SafetyFilter | None = None  # those of the shield; None for a user's system
     intents: Intents = field(default_factory=Intents)  # who drives the robot; empty for a user's system
     energy: EnergyState = field(default_factory=EnergyState)  # likewise
-    areas: PromisedAreas | None = None  # None unless scanners keep the robots apart, and for a user's system
-    site: SiteSwitch | None = None  # None for a user's system
+    site: SiteSwitch | None = None  # None if the site takes no updates, and for a user's system
 
-    def __post_init__(self) -> None:
-        if self.territories is _UNSET:  # a caller of version 0.3; it gets a table that stays empty
-            empty = Territories(self.config, PeerTable(self.config, 0), (), lambda _: None)
-            object.__setattr__(self, "territories", empty)
+    def rule(self, kind: type[_Kind]) -> _Kind | None:
+        """Return the shield's rule of a type; None if the robot has none, and for a user's system."""
+        return None if self.rules is None else self.rules.find(kind)

@@ -50,26 +50,26 @@ class FrameBuilder:
         return encode(replace(self._beacon, messages=tuple(self._messages)), COMPACT)
 
 
-def build(
-    beacon: Frame,
-    own: tuple[Raw, ...],
-    behaviour: tuple[Raw, ...],
-    neighbours: Neighbours,
-    parts: Components,
-    room: int,
-    spare: tuple[Raw, ...] = (),
-    territories: tuple[Raw, ...] = (),
-) -> bytes:
-    """Return this tick's frame, at most `room` bytes.
+@mypyc_attr(free_list_len=1)
+class OwnNotes:
+    """A robot's messages about itself in one tick."""
 
-    `own` are messages about the robot itself, which always fit. `behaviour` is the behaviour's message. `spare`
-    are sent only if they displace nothing, and `territories` before all that may wait.
-    """
-    frame, odd = FrameBuilder(beacon, room), beacon.sequence % 2 == 1
-    frame.add(own)
+    def __init__(self, required: tuple[Raw, ...], spare: tuple[Raw, ...] = ()) -> None:
+        self.required = required  # these always fit
+        self.urgent: tuple[Raw, ...] = ()  # sent before all that may wait, if they fit
+        self.spare = spare  # sent only if they displace nothing
+
+
+def build(
+    beacon: Frame, own: OwnNotes, behaviour: tuple[Raw, ...], neighbours: Neighbours, parts: Components, room: int
+) -> bytes:
+    """Return this tick's frame, at most `room` bytes. `behaviour` is the behaviour's message."""
+    frame = FrameBuilder(beacon, room)
+    odd = beacon.sequence % 2 == 1
+    frame.add(own.required)
     for messages in parts.say(_ALWAYS, frame.left):
         frame.add(messages)
-    frame.offer(territories)
+    frame.offer(own.urgent)
     if neighbours.sensed is not None:
         frame.offer(neighbours.sensed.note(neighbours.links.maintained, neighbours.heard))
     turns = parts.say(_TURNS, frame.left, later_first=not odd)
@@ -87,7 +87,7 @@ def build(
     frame.offer(sightings, spare=parts.reserved_bytes() if odd else 0)
     for messages in parts.say(_REST, frame.left):
         frame.add(messages)
-    frame.offer(spare)
+    frame.offer(own.spare)
     return frame.frame()
 
 

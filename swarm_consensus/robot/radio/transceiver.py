@@ -8,7 +8,7 @@ from typing import Final
 from msgspec import Raw
 from msgspec.structs import replace
 
-from swarm_consensus.network.decoded_frame import RESERVED, DecodedFrame, note
+from swarm_consensus.network.decoded_frame import DIGEST, RESERVED, DecodedFrame, note
 from swarm_consensus.network.frame import COMPACT, HEADER, VERSION, Frame, Trail, Trails, packed
 from swarm_consensus.network.frame_compact import in_mm
 from swarm_consensus.network.inbox import Inbox
@@ -20,29 +20,20 @@ from swarm_consensus.robot.guidance.yield_requests import YieldRequests
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.radio.frame_builder import build
+from swarm_consensus.robot.radio.frame_builder import OwnNotes, build
 from swarm_consensus.robot.radio.link_security import LinkSecurity, refusals
+from swarm_consensus.robot.radio.listener import FrameListener
 from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.rovers.teammates.pairing import TOPIC as PAIRING
-from swarm_consensus.safety.rules.rovers.teammates.promised_areas import TOPIC as AREA
-from swarm_consensus.safety.rules.scans.people import PeopleLimit
-from swarm_consensus.safety.rules.scans.shared_views import TOPIC as VIEW
-from swarm_consensus.safety.rules.territories.rule import Territories
-from swarm_consensus.safety.rules.territories.table import DIGEST, ENTRIES
 from swarm_consensus.safety.shield import Shield
 
 _FORMAT: Final[bytes] = FRAME + bytes([COMPACT])
 # Compiled code would look these up in every frame.
 _BOUNDS: Final[str] = BOUNDS
 _DIGEST: Final[str] = DIGEST
-_ENTRIES: Final[str] = ENTRIES
-_AREA: Final[str] = AREA
-_PAIRING: Final[str] = PAIRING
-_VIEW: Final[str] = VIEW
 _UNHEARD: Final = (Reason.WAITING_FOR_ROBOT, Reason.NOT_ACKNOWLEDGED, Reason.STALE_NEIGHBOUR, Reason.NO_QUORUM)
 
 
@@ -57,10 +48,7 @@ class Transceiver:
         components: Components,
         requests: YieldRequests,
         admission: Admission,
-        people: PeopleLimit | None,
-        territories: Territories,
     ) -> None:
-        self._territories = territories
         self._own: int = config.index
         self._rate: int = config.rate
         self._room: int = config.room
@@ -77,7 +65,8 @@ class Transceiver:
             oldest_ticks=config.lost_after,
         )
         self.world = WorldCheck(config)
-        self._views = None if people is None else people.shared
+        self.listeners: list[FrameListener] = []  # of the extensions
+        self.has_heard_claim = False  # a frame has mentioned a territory
         self.sequence = 0  # of the last frame
         self._other_format = ""  # a text on frames of another release
         self._other_until = 0  # its last tick
@@ -108,29 +97,32 @@ class Transceiver:
                 self.world.refused(data, sender, tick)
             elif not self.world.accepts(decoded, tick):
                 continue
-            elif not self._knows_territories(decoded, tick):
+            elif not self._is_usable(decoded, tick):
                 self._read_for_systems(decoded)
             elif self._admission.accepts(decoded, neighbours, tick):
                 self._read(decoded, neighbours, tick, topic, notes)
-            elif self._territories.holds and not self._admission.fleet.is_revoked(decoded.sender):
+            elif neighbours.is_apart and not self._admission.fleet.is_revoked(decoded.sender):
                 self._read_for_systems(decoded)  # the membership has changed while it was away
         self.world.update(tick)
         if tick > self._other_until:
             self._other_format = ""
         return tuple(notes)
 
-    def _knows_territories(self, frame: DecodedFrame, tick: int) -> bool:
-        """Return whether this robot has stored all territories that the sender knows."""
-        digest = b""
-        entries: Raw | None = None
-        for remark in frame.remarks:
-            if remark.topic == _DIGEST and remark.words is not None:
-                digest = bytes(remark.words)
-            elif remark.topic == _ENTRIES:
-                entries = remark.words
-        if (not digest and not self._territories.is_used) or self._admission.fleet.is_revoked(frame.sender):
+    def _is_usable(self, frame: DecodedFrame, tick: int) -> bool:
+        """Return whether the robot knows what a frame's states presuppose. Without a listener, it knows no claim."""
+        if self._admission.fleet.is_revoked(frame.sender):
             return True
-        return self._territories.accepts(digest, entries, tick)
+        is_screened = False
+        for listener in self.listeners:
+            if not listener.accepts(frame, tick):
+                return False
+            is_screened = is_screened or listener.knows_claims
+        if not is_screened:
+            for remark in frame.remarks:
+                if remark.topic == _DIGEST:
+                    self.has_heard_claim = True
+                    return False
+        return True
 
     def _read_for_systems(self, frame: DecodedFrame) -> None:
         """Pass on the messages of a frame that is otherwise unusable, so that a halt takes effect at once."""
@@ -168,14 +160,11 @@ class Transceiver:
                 self._requests.note_request(sender, payload, tick)
             elif received.topic == _BOUNDS:
                 bounds = (*bounds, payload)
-            elif received.topic == _PAIRING and neighbours.pairing is not None:
-                neighbours.pairing.hear(sender, frame.tick, payload)
-            elif received.topic == _AREA and neighbours.pairing is not None:
-                neighbours.pairing.areas.hear(frame.tick, payload)
-            elif received.topic == _VIEW and self._views is not None:
-                self._views.hear(sender, payload)
             elif received.topic not in RESERVED:
                 parts.hear(sender, frame.tick, received.message)
+            else:
+                for listener in self.listeners:
+                    listener.hear(frame, received.topic, payload)
         if bounds or neighbours.margins.bounds.reports:
             neighbours.hear_bounds(sender, frame.tick, bounds)
 
@@ -199,16 +188,10 @@ class Transceiver:
             own = (packed(Trails((Trail(self._own, tick + 1, x, y, z, tail, body.extra_error, body.adrift),))), *own)
         if neighbours.margins.bounds.reports:
             own = (*own, *neighbours.margins.bounds.note((self._own,)))
-        if neighbours.pairing is not None:
-            own = (*own, *neighbours.pairing.notes())
-        entries: tuple[Raw, ...] = ()
-        if self._territories.is_used:
-            digest, entries = self._territories.table.notes()
-            own = (*own, *digest)
-        behaviour, spare = note(topic, decision.note), self.world.spare(tick)
-        if self._views is not None and not spare and shield.admitted and body.off is None and not body.away:
-            spare = self._views.note(min(neighbours.places.distance[: neighbours.places.count]))
-        frame = build(beacon, own, behaviour, neighbours, self._components, self._room, spare, entries)
+        notes = OwnNotes(own, self.world.spare(tick))
+        for listener in self.listeners:
+            listener.say(notes)
+        frame = build(beacon, notes, note(topic, decision.note), neighbours, self._components, self._room)
         return self._security.seal(frame)
 
     def stop(self, hold: Hold | None) -> Hold | None:

@@ -11,8 +11,8 @@ from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.tracking.following import Traits, VehiclePose, heading_of
 from swarm_consensus.safety.config import start_tolerance
 from swarm_consensus.safety.ground import ground_at
-from swarm_consensus.safety.rules.rovers.body.momentum import OLDEST_ODOMETRY_S
 from swarm_consensus.safety.tracking_monitor import farthest
+from swarm_consensus.safety.vehicle import OLDEST_ODOMETRY_S, VehicleModel
 from swarm_consensus.utilities.arrays import Array, norm, spatial
 
 TURNED: Final = 0.35  # rad (20 degrees), tolerance of the start heading
@@ -103,3 +103,8 @@ def carried_off(away: float, config: AgentConfig) -> Off | None:
     if config.vehicle.dims == 3 and not config.vehicle.trails:
         return Off(f"tracking error {away:.1f} m: bring it back, or restart its node")
     return Off(f"tracking error {away:.1f} m: stopped until the setpoint is back at the vehicle", regains=True)
+
+
+def position_error(vehicle: VehicleModel) -> float:
+    """Return the bound on the horizontal position error, m. Without one, the tracking error bound covers that error."""
+    return vehicle.localisation[0] or vehicle.tracking

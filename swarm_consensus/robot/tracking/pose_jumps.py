@@ -8,10 +8,10 @@ from typing import Final
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
+from swarm_consensus.robot.tracking.witness import PoseWitness
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.trail import off_by
 from swarm_consensus.safety.vehicle import RESERVE
-from swarm_consensus.scanners.scan_match import ScanMatch
 from swarm_consensus.utilities.arrays import Vector, norm
 
 _TURN: Final = 0.25 * math.pi  # rad; the tracking controller steers a smaller error of the heading out
@@ -23,7 +23,7 @@ def wrapped(angle: float) -> float:
 
 
 class PoseJumps:
-    """Doubts a pose after a jump, until it returns, a scan agrees with the map, or `believe_pose` is called.
+    """Doubts a pose after a jump, until it returns, its `witness` confirms it, or `believe_pose` is called.
 
     A jump of the position is doubted if it could lead to another robot's pose, if it ends inside another robot, or if
     it ends exactly at the origin, which a restarted base and a motion-capture system that has lost the body report.
@@ -38,7 +38,7 @@ class PoseJumps:
         vehicle = config.vehicle
         self._config = config
         self._shield = shield
-        self._match = ScanMatch(config) if vehicle.scanners else None
+        self.witness = PoseWitness()
         self._period: float = config.period
         self._reach: float = vehicle.reach
         self._yaw_rate: float = vehicle.yaw_rate
@@ -89,10 +89,8 @@ class PoseJumps:
         if last is not None:
             self._check_heading(wrapped(pose.heading - last.heading), follows)
             self._check_position(pose.position, last.position, away, follows)
-        if self._match is not None and self.is_in_doubt:
-            for scan in self._shield.filter.perception.newest:
-                if scan.time >= self.since * self._period and self._match.confirms(scan):
-                    self.believe_pose()
+        if self.is_in_doubt and self.witness.confirms(self.since):
+            self.believe_pose()
 
     def _check_heading(self, turned: float, follows: bool) -> None:
         if abs(turned) > _TURN + self._could_turn:

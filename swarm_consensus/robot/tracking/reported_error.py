@@ -68,7 +68,7 @@ class ReportedError:
 
     def _is_within(self, error: float) -> bool:
         """Return whether a further position error, m, reaches a wall, the geofence or another robot."""
-        rules, peers = self._shield.filter, self._shield.peers
-        if not rules.is_close and rules.has_wall_within(peers.here, self._clearance + error):  # else the gate checks
+        walls, peers = self._shield.walls, self._shield.peers
+        if not walls.is_gated and walls.has_wall_within(self._clearance + error):  # else the gate checks
             return True
         return any(peers.slack(robot) < error for robot in peers.placed)

@@ -131,7 +131,7 @@ class Nav2Client:
 
     def follow(self) -> None:
         """Send or cancel the robot's goal, and publish its speed limit."""
-        state, sent = self._agent.parts.controller, self._goal
+        state, sent = self._agent.parts.intents.controller, self._goal
         goal = None if self.unavailable else state.goal
         if state.speed_limit != self._limit and not self.unavailable:
             self._limit = state.speed_limit

@@ -190,7 +190,7 @@ class PreflightProbe:
             world="" if fingerprint is None else fingerprint.digest.hex(),
             sections={} if fingerprint is None else dict(fingerprint.sections),
             settings=self._settings,
-            set_out=self._set_out or agent.parts.sortie.resumes_flight,
+            set_out=self._set_out or agent.parts.life.resumes_flight,
             odometer=self._odometry.measured(now),
             blind=agent.blind,
             stale=agent.parts.tracking.is_stale,

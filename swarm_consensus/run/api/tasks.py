@@ -88,7 +88,7 @@ class TaskRequests:
     @property
     def _validator(self) -> TaskValidator:
         """That of the robot with the latest site."""
-        newest = max(self._loop.agents, key=lambda each: each.parts.site.version)
+        newest = max(self._loop.agents, key=_site_version)
         return _part(newest, TasksComponent).validator
 
     def submit(self, content: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -197,3 +197,8 @@ class TaskRequests:
         self._pending.remove(request)
         if why and request.task is not None and all(row.name != request.name for row in rows(self._board)):
             self._dropped.appendleft(TaskRow(request.name, "refused", reason=why))
+
+
+def _site_version(agent: Agent) -> int:
+    context = agent.parts.context
+    return 1 if context is None or context.site is None else context.site.version

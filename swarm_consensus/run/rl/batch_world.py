@@ -25,7 +25,10 @@ from swarm_consensus.run.rl.observation import NO_GOAL, ObservationBuilder, put,
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.link_maintenance import LinkMaintenance
+from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rule import Measurement
+from swarm_consensus.safety.rules import add_needed_rules
 from swarm_consensus.safety.trail import pursue
 from swarm_consensus.safety.travel import Odometer
 from swarm_consensus.safety.wall_margin import WallMargin
@@ -88,7 +91,12 @@ class BatchRobot:
 
     def __init__(self, peers: BatchPeers, neighbours: int, rays: int) -> None:
         config = peers.config
-        self.peers, self._filter, self._traits = peers, SafetyFilter(config), Traits(config.vehicle)
+        self.peers = peers
+        self._filter = SafetyFilter(config, peers)
+        add_needed_rules(self._filter)
+        self._walls = self._filter.walls
+        self._horizon = Lookahead(config).horizon
+        self._traits = Traits(config.vehicle)
         self.observer = ObservationBuilder(config, neighbours, rays)
         self.index: i64 = config.index
         self._epoch: i64 = config.max_age
@@ -107,8 +115,8 @@ class BatchRobot:
         self.advertised: tuple[frozenset[int], Any] = links, self.links.anchor  # for the present epoch
         self.received: list[SentState] = []  # the newest state of each robot
         self.granted: vec[i64] = vec[i64]([0] * len(config.roster))  # as in `Lease`
-        if self._filter.margin is not None:
-            self._filter.margin = WallMargin(config.vehicle, self._period)
+        if self._walls.margin is not None:
+            self._walls.margin = WallMargin(config.vehicle, self._period)
         self.setpoint: Vector = position
         self.tail: Vector = position
         self.body: Vector = position
@@ -128,7 +136,7 @@ class BatchRobot:
         observer.begin(out, at, here, self.velocity, self.goal)
         holds, length, is_free = self.links.holds, _distance(here, self.tail), peers.is_plain
         step = self.stride * float(1 + self._silent)  # m, on one command
-        horizon = self._filter.horizon
+        horizon = self._horizon
         for sender in range(peers.places.count):
             if sender != self.index:
                 state = self.received[sender]
@@ -166,23 +174,24 @@ class BatchRobot:
     def _filtered(self, asked: Vector, tick: i64) -> Vector:
         """Return the velocity that the shield allows, m/s, and note the `intervention`."""
         traits, peers, links, limit = self._traits, self.peers, self.links, math.inf
+        here = peers.here
+        here.move(self.setpoint[0], self.setpoint[1], self.setpoint[2])
+        here.u, here.v, here.w = self.tail[0], self.tail[1], self.tail[2]
         if not traits.flies:
-            self._filter.observe(self._ahead_of_tracked(0.0), self.setpoint, self.tail)
+            self._walls.observe(Measurement(tick, self._ahead_of_tracked(0.0)))
         stops = links.enabled and len(links.maintained) == 0 and peers.places.count > 1
         if self._is_free:
-            constraints, here = Constraints(3 if traits.flies else 2, self._speed), peers.here
-            here.move(self.setpoint[0], self.setpoint[1], self.setpoint[2])
-            here.u, here.v, here.w = self.tail[0], self.tail[1], self.tail[2]
-            self._filter.keep_on_site(constraints, here)
-            self._filter.keep_in_band(constraints, here.z)
+            constraints = Constraints(3 if traits.flies else 2, self._speed)
+            self._walls.constrain(constraints)
+            self._filter.altitude.constrain(constraints)
         else:
             peers.load(self, tick, False)
-            constraints, stops = self._filter.limits(peers), stops or links.stale(peers.places, tick) is not None
+            constraints, stops = self._filter.constraints(), stops or links.stale(peers.places, tick) is not None
             limit = self._odometer.speed_limit(tick, peers.places, peers.lease, peers.margins.contact)
         if stops or constraints.blocked is not None:
             self.intervention = norm(asked[0], asked[1], asked[2])
             return 0.0, 0.0, 0.0
-        x, y, z = eased(traits, asked if traits.flies else self._filter.off_walls(asked), self.velocity, self._period)
+        x, y, z = eased(traits, asked if traits.flies else self._walls.steered(asked), self.velocity, self._period)
         x, y, z = shortened(x, y, z, limit)
         result = constraints.nearest(x, y, z)
         filtered = (result.x, result.y, result.z)
@@ -191,7 +200,7 @@ class BatchRobot:
 
     def _drive(self, velocity: Vector) -> float:
         """Let a rover execute its tracking controller's command. Return the share of `velocity` that it can follow."""
-        traits, margin, period, heading = self._traits, self._filter.margin, self._period, self._heading
+        traits, margin, period, heading = self._traits, self._walls.margin, self._period, self._heading
         x, y, z = self._rest
         share = admitted_share(traits, self.setpoint, self._rest, velocity, heading, period, margin)
         gap = (self.setpoint[0] - x, self.setpoint[1] - y, 0.0)

@@ -26,7 +26,7 @@ from swarm_consensus.run.rl.observation import velocity_of
 from swarm_consensus.run.rl.policy import Observation, PolicyBehaviour, observation_size
 from swarm_consensus.run.rl.reward import Transition
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.filter import Closed
+from swarm_consensus.safety.limits import Closed
 from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.scenario import Scenario
@@ -46,7 +46,7 @@ class NoShield(Shield):
     """
 
     def supervise(self, admitted: bool, barred: Hold | None) -> None:
-        self.admitted = True
+        self.permit.admitted = True
 
     @property
     def is_unlinked(self) -> bool:

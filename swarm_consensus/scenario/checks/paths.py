@@ -11,9 +11,9 @@ import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
 from swarm_consensus.motion.planning.passage import clearances, passage_width, planning_walls
-from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Obstacle, Robot, Scenario, Sensors
 from swarm_consensus.scenario.configuration import peer_of

@@ -8,10 +8,10 @@ from functools import cached_property
 import shapely
 
 from swarm_consensus.motion.planning.passage import clearances, passages_of
-from swarm_consensus.safety.clearances import corridor_clearance, uses_passages
 from swarm_consensus.safety.obstacles import decomposed
 from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.safety.rules.rovers.body.station import StationSurface, free_margin
+from swarm_consensus.safety.rules.rovers.clearances import corridor_clearance, uses_passages
 from swarm_consensus.safety.rules.rovers.corridor import SPEED, ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario

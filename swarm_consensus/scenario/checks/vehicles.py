@@ -12,8 +12,9 @@ from swarm_consensus.errors import nearest
 from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.clearances import uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.rules import wall_clearance
+from swarm_consensus.safety.rules.rovers.clearances import uses_passages
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import SPENT
 from swarm_consensus.scenario import Robot, Scenario, Vehicle

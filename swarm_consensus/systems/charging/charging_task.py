@@ -28,9 +28,8 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import FIRST, LEAVES, turn
 from swarm_consensus.robot.peers.neighbours import Neighbours, View
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.ledger import Ledger, Stage
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import Closed, Limit
 from swarm_consensus.safety.obstacles import blocking_walls
 from swarm_consensus.systems.charging.dock_distances import DockDistances, DockWay
 from swarm_consensus.systems.charging.docks import Berth, Rights

@@ -25,7 +25,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.trip import Trip, TripOutcome
-from swarm_consensus.safety.filter import Closed
+from swarm_consensus.safety.limits import Closed
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
 from swarm_consensus.systems.charging.dock_claims import CLAIM, DockClaims
 from swarm_consensus.systems.charging.dock_distances import way_among_zones

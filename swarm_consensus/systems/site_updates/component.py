@@ -18,6 +18,7 @@ from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.fleet_log import dismissed
@@ -257,7 +258,7 @@ class SiteUpdatesComponent(SystemComponent):
         return self._following.is_outdated() and self._switch.change is None
 
     def observe(self, context: TickContext) -> None:
-        world, teammates = self._switch.world, self._switch.shield.filter.teammates
+        world, teammates = self._switch.world, self._robot.rule(TeammateRule)
         if not world.is_site_known and world.other_site < 0:
             world.is_site_known = self._switch.shield.admitted and context.neighbours.liveness.has_lease
         if teammates is not None:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.rovers.site_switch import SiteSwitch
+from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
 from swarm_consensus.systems.site_updates.library import SiteLibrary
 from swarm_consensus.systems.site_updates.machine import SiteMachine, UpdateStage
 from swarm_consensus.systems.site_updates.store import SiteStore, StoredSites, StoredVersion
@@ -67,8 +68,8 @@ class SiteFollowing:
     @property
     def is_slow_enough(self) -> bool:
         """Whether the vehicle has slowed down to the limits of the zones about it."""
-        zones = self._switch.shield.zones
-        return zones is None or zones.speed_limits is None or zones.speed_limits.is_met
+        rule = self._switch.shield.filter.find(ZoneRule)
+        return rule is None or rule.zones.speed_limits is None or rule.zones.speed_limits.is_met
 
     def is_outdated(self) -> bool:
         """Return whether other robots may rely on this one to obey what it does not."""

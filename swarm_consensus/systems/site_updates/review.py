@@ -13,8 +13,8 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import Manifest
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.fingerprint import Fingerprint
-from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import blocking_walls
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.fingerprint import SITE_SECTIONS, fingerprint_of, takes_updates

@@ -12,8 +12,8 @@ from swarm_consensus.motion.planning.circuit import Circuit
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
-from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.rules.rovers.zones import zone_clearance
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario

@@ -28,6 +28,7 @@ from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.facing import turning_to
+from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.zones.access import AVOIDED_S, ZoneAccess
 from swarm_consensus.systems.zones.approach import EVERY_S, ZoneApproach
@@ -73,10 +74,11 @@ class ZonesComponent(SystemComponent, SiteFollower):
 
     def _begin(self, robot: RobotContext) -> None:
         config, log = robot.config, robot.components.find(LogComponent)
-        assert robot.zones is not None
+        rule = robot.rule(ZoneRule)
+        assert rule is not None
         self._robot = robot
         self._zones = config.zones
-        self._rule = robot.zones
+        self._rule = rule.zones
         self._traffic = robot.planner.zones or ZoneTraffic(layout_of((), 1.0, 0.0, ()))  # an update removed them all
         if self.access is not None:
             self.access.leases.follow_site(robot)

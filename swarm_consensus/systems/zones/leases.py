@@ -23,6 +23,7 @@ from swarm_consensus.robot.admission.taken_out import EVERYWHERE
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.ledger import Stage
+from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
 
 _BEYOND: Final = 0.05  # m, more than a robot keeps from a zone beyond its error bounds
 
@@ -191,7 +192,8 @@ class ZoneLeases(LeaseClient):
         if context is None or context.tick < self._tick - 1 or self._robot.territories.is_used:
             return False
         if robot == self._own:
-            return self._robot.zones is not None and zone not in self._robot.zones.touched
+            rule = self._robot.rule(ZoneRule)
+            return rule is not None and zone not in rule.zones.touched
         neighbours, places = context.neighbours, context.neighbours.places
         is_informed = neighbours.liveness.quorate(context.tick) and neighbours.silent.doubted is None
         if not is_informed or robot not in neighbours.placed:

@@ -30,7 +30,7 @@ unacknowledged travel is not limited:
   origin: docs/specification/guarantees.md
   guarantee: S2
 a drone without a radio travels any distance:
-  file: safety/rules/flight/blind_landing.py
+  file: safety/blind_landing.py
   old: share = min(share, self.spare / (across * self._ahead))
   new: pass
   origin: docs/specification/guarantees.md
@@ -437,7 +437,7 @@ a placement ignores borders:
   origin: docs/specification/guarantees.md
   guarantee: S14
 a rover may land blind:
-  file: safety/rules/flight/blind_landing.py
+  file: safety/blind_landing.py
   old: ' and self._flies'
   new: ''
   origin: docs/specification/guarantees.md

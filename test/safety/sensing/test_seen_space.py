@@ -6,7 +6,8 @@ import numpy as np
 import pytest
 from seen_space import CLEARANCE, ScannedSetpoint
 
-from swarm_consensus.safety.rules.scans.outline import SCAN, UNSEEN
+from swarm_consensus.safety.limits import UNSEEN
+from swarm_consensus.safety.rules.scans.outline import SCAN
 
 EXACT = {"error_m": 0.0}
 WIDE = EXACT | {"field_of_view_rad": 1.5 * math.pi, "beams": 271}

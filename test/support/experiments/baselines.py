@@ -20,8 +20,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.rl.episode import NoShield
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.filter import Closed
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import Closed, Limit
 from swarm_consensus.safety.reasons import ActiveStop
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, ShieldStep
 from swarm_consensus.safety.span import RobotPlace

@@ -29,8 +29,9 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.rules.territories.border import footprint
 from swarm_consensus.safety.rules.territories.rule import Territories
-from swarm_consensus.safety.territory import ClaimStage, footprint
+from swarm_consensus.safety.territory import ClaimStage
 
 FLEETS = (("rover",), ("jackal",), ("turtlebot", "rover"), ("multirotor",), ("rover", "multirotor"))
 _RATE, _DURATION_S, _APART_S = 10, 24.0, 25.0

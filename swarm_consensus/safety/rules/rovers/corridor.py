@@ -12,7 +12,11 @@ from dataclasses import dataclass
 from typing import Final
 
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.filter import SafetyFilter
+from swarm_consensus.safety.limits import Limit, SpeedRule
+from swarm_consensus.safety.lookahead import Lookahead
+from swarm_consensus.safety.rule import Measurement, Rule, RuleRow, SpeedCaps
+from swarm_consensus.safety.rules.rovers.speed_limits import COMMAND
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import VehicleModel
 
@@ -54,38 +58,42 @@ def overrun(vehicle: VehicleModel) -> float:
     return _OVERRUN + vehicle.localisation[0]
 
 
-class CorridorRule:
-    """One rover's state. Set `requested` in each tick, and call `update` before the constraints are collected.
+class CorridorRule(Rule):
+    """One rover's state.
 
     Attributes
     ----------
+    requested
+        The corridor that the rover wants to enter or to stay in. Set it in each tick.
     active
         The corridor that the rover is in, or None.
     """
 
-    def __init__(self, corridors: tuple[ApproachCorridor, ...], vehicle: VehicleModel) -> None:
-        self.corridors = corridors
+    def __init__(self, safety: SafetyFilter) -> None:
+        super().__init__(RuleRow.APPROACH_CORRIDOR, SpeedRule.CORRIDOR)
+        vehicle = safety.config.vehicle
+        self._config = safety.config
+        self._own = safety.peers.here
+        self._gain = Lookahead(safety.config).gain
         self._end: float = vehicle.offset + overrun(vehicle)  # m beyond the pose, of the setpoint
+        self._is_placed = True  # since the last update
         self.requested: ApproachCorridor | None = None
         self.active: ApproachCorridor | None = None
-        self._is_placed = False  # since the last update
-
-    @property
-    def speed(self) -> float:
-        """The speed limit, m/s."""
-        return math.inf if self.active is None else SPEED
 
     def note_placement(self) -> None:
         self._is_placed = True
 
-    def update(self, own: RobotPlace) -> None:
+    def observe(self, vehicle: Measurement) -> None:
+        corridors, own = self._config.corridors, self._own
+        if not corridors:
+            return
         if self._is_placed:
-            inside = [each for each in self.corridors if self._contains(each, own, _EDGE, 0.0)]
+            inside = [each for each in corridors if self._contains(each, own, _EDGE, 0.0)]
             self.active = inside[0] if inside else None
             self._is_placed = False
         active, requested = self.active, self.requested
         if active is None:
-            if requested in self.corridors and requested is not None and self._contains(requested, own, 0.0, MOUTH):
+            if requested in corridors and requested is not None and self._contains(requested, own, 0.0, MOUTH):
                 self.active = requested
         elif requested != active and max([ahead for ahead, _ in _ends(active, own)]) <= -active.length:
             self.active = None
@@ -94,10 +102,21 @@ class CorridorRule:
         first, last = -corridor.length - behind, self._end + edge
         return all(first < ahead <= last and abs(left) <= HALF_WIDTH + edge for ahead, left in _ends(corridor, own))
 
-    def keep(self, into: Constraints, own: RobotPlace, gain: float) -> None:
+    def limit_speed(self, caps: SpeedCaps) -> None:
+        if self.active is not None:
+            caps.setpoint = min(caps.setpoint, SPEED)
+            caps.command = min(caps.command, SPEED)
+            caps.body = min(caps.body, COMMAND * SPEED)
+
+    def reported_speed(self) -> float:
+        """The status names the corridor, whatever else limits the speed in it."""
+        return math.inf if self.active is None else -math.inf
+
+    def constrain(self, into: Constraints) -> None:
         """Keep the setpoint between the sides and before the end. The tail follows it within that convex set."""
-        corridor = self.active
-        assert corridor is not None
+        corridor, own, gain = self.active, self._own, self._gain
+        if corridor is None:
+            return
         ahead, left = corridor.coordinates(own.x, own.y)
         cosine, sine = math.cos(corridor.heading), math.sin(corridor.heading)
         into.add(cosine, sine, 0.0, 0.0, gain * max(self._end - ahead, 0.0), _LIMIT)

@@ -10,10 +10,12 @@ import math
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from swarm_consensus.safety.gate import ROUNDING_SHARE
 from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE
 from swarm_consensus.safety.rules.rovers.speed_bound import SpeedBound
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
+from swarm_consensus.utilities.arrays import Vector, norm
 
 CRUISE: Final = 0.9  # share of a speed limit at which the setpoint moves
 COMMAND: Final = 0.95  # and that a command may have; a corner overshoots while speed and yaw rate change together
@@ -30,7 +32,7 @@ class NearLimit(NamedTuple):
 
 
 class SpeedLimits:
-    """In each tick, call `observe`, `follow_course`, and `note` with the command.
+    """In each tick, call `observe`, `follow_course`, and `note_command`.
 
     `speed` is the robot's limit elsewhere, m/s, and `period` is in s.
     Only a rover with a `momentum` knows in which directions it can travel before it stands.
@@ -90,9 +92,17 @@ class SpeedLimits:
         speed = self._bound.speed
         return all(speed <= each.speed or self._slowing(speed, each.speed) <= each.distance for each in self._near)
 
-    def note(self, speed: float) -> None:
-        """Record the speed of a command's fastest point, m/s."""
-        self._bound.note(speed)
+    def let_through(self, linear: Vector, yaw_rate: float, share: float) -> float:
+        """Return the share of a command, m/s and rad/s, that keeps all limits; at most `share`."""
+        fastest = self._vehicle.fastest_point(norm(linear[0], linear[1], linear[2]), yaw_rate)
+        allowed = self.allowed(linear[0], share * yaw_rate)
+        if allowed == 0.0:  # a turn would steer a vehicle that is still braking
+            return 0.0
+        return allowed / fastest if share * fastest > allowed * (1.0 + ROUNDING_SHARE) else share
+
+    def note_command(self, linear: Vector, yaw_rate: float, share: float) -> None:
+        """Record the speed of the fastest point under this `share` of a command."""
+        self._bound.note(share * self._vehicle.fastest_point(norm(linear[0], linear[1], linear[2]), yaw_rate))
 
     def allowed(self, forward: float, yaw_rate: float) -> float:
         """Return the speed that a command may give any point of the body, m/s. Only the sign of `forward` counts."""

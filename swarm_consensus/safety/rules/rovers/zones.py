@@ -1,4 +1,4 @@
-"""The shield's rules for zones: speed limits, and zones that a robot may not enter.
+"""The zones about one robot: their speed limits, and those that it may not enter.
 
 A zone with a capacity is a wall until the robot may enter, and so is one that is closed. `speed_limits` limits the
 commands near the others. See docs/specification/zones.md.
@@ -31,7 +31,7 @@ def zone_clearance(vehicle: VehicleModel) -> float:
     return vehicle.radius + vehicle.reach + vehicle.uncertainty + _MARGIN
 
 
-class ZoneRule:
+class ZoneMap:
     """One robot's zones, which it knows by their index. Call `observe` in each tick, and then `keep`.
 
     `speed` is the robot's limit elsewhere, m/s, `period` is in s, and `gain` is that of the constraints, 1/s.
@@ -106,16 +106,6 @@ class ZoneRule:
             if speed < math.inf and (distance := piece.measure(centre, False) - self._clearance) < reach:
                 found.append(NearLimit(speed, distance, math.atan2(-piece.offset[1], -piece.offset[0])))
         return found
-
-    @property
-    def speed(self) -> float:
-        """The speed limit of the setpoint, m/s."""
-        return math.inf if self.speed_limits is None else self.speed_limits.pace
-
-    @property
-    def command_limit(self) -> float:
-        """The speed that a command on the present course may give any point of the body, m/s."""
-        return math.inf if self.speed_limits is None else self.speed_limits.command_limit
 
     def is_barred(self, zone: int) -> bool:
         return zone in self.closed or (self.zones[zone].capacity > 0 and zone not in self.permitted)

@@ -13,12 +13,12 @@ from librt.vecs import vec
 from mypy_extensions import i64
 
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import UNSEEN, Limit
 from swarm_consensus.safety.rules.scans.sectors import COUNT, Sectors
 from swarm_consensus.safety.span import RobotPlace, nearest_shares
+from swarm_consensus.safety.wall_rule import SensedWalls
 
 SCAN: Final = Limit("scan", name="scanned obstacle")
-UNSEEN: Final = Limit("unseen", name="unseen space")
 _SKIPPED: Final = 8  # at the horizon, one ray in so many has a corner
 _SAMPLED: Final = 4  # one edge in so many is among the `offsets`
 _TOUCHING: Final = 1e-9  # m
@@ -34,7 +34,7 @@ def offset_from_edge(own: RobotPlace, x: float, y: float, u: float, v: float) ->
     return own.u + mine * ax - x, own.v + mine * ay - y, x, y
 
 
-class FreeOutline:
+class FreeOutline(SensedWalls):
     """A polygon that contains no obstacle. In each tick, call `measure` and then `keep_clear`."""
 
     def __init__(self) -> None:
@@ -78,13 +78,11 @@ class FreeOutline:
         """Return x and y, m."""
         return list(self._xs[: self._corners]), list(self._ys[: self._corners])
 
-    def measure(self, own: RobotPlace, beam_range: float) -> float:
-        """Find the edges within `beam_range` of a robot's segment, and return the least distance, at most that; m."""
-        xs, ys, nearest = self._xs, self._ys, beam_range
+    def measure(self, own: RobotPlace, radius: float) -> float:
+        """Find the edges within `radius` of a robot's segment, and return the least distance, at most that; m."""
+        xs, ys, nearest = self._xs, self._ys, radius
         middle_x, middle_y = 0.5 * (own.x + own.u), 0.5 * (own.y + own.v)
-        around = beam_range + math.sqrt(
-            (own.x - middle_x) * (own.x - middle_x) + (own.y - middle_y) * (own.y - middle_y)
-        )
+        around = radius + math.sqrt((own.x - middle_x) * (own.x - middle_x) + (own.y - middle_y) * (own.y - middle_y))
         near: i64 = 0
         for edge in range(self._corners):
             x, y, within = xs[edge] - middle_x, ys[edge] - middle_y, around + self._lengths[edge]
@@ -93,7 +91,7 @@ class FreeOutline:
             before = edge - 1 if edge else self._corners - 1
             x, y, u, v = offset_from_edge(own, xs[before], ys[before], xs[edge], ys[edge])
             distance = math.sqrt(x * x + y * y)
-            if distance <= beam_range:
+            if distance <= radius:
                 x, y = x / max(distance, _TOUCHING), y / max(distance, _TOUCHING)
                 self._edges[near], self._east[near], self._north[near] = edge, x, y
                 self._distances[near], self._ahead[near] = distance, x * (own.x - u) + y * (own.y - v)

@@ -9,7 +9,6 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.rules.scans.memory import ScanMemory
 from swarm_consensus.safety.rules.scans.near_zone import NearZone
@@ -20,10 +19,7 @@ from swarm_consensus.safety.rules.scans.scan import Scan, ScanError, cleaned
 from swarm_consensus.safety.rules.scans.sectors import Sectors
 from swarm_consensus.safety.rules.scans.view import ScanView
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.vehicle import RESERVE
-from swarm_consensus.utilities.arrays import Vector, norm
 
-_PEOPLE: Final = Limit("people")
 _LATENCY: Final = 0.1  # s, of a scan, that the horizon allows for; a later scan slows the robot
 
 
@@ -212,17 +208,6 @@ class Perception:
     def setpoint_limit(self, speed: float) -> float:
         """Lower the setpoint's speed limit, m/s, as people require."""
         return speed if self.people is None else min(speed, self.people.pace)
-
-    def tracking_limit(self, speed: float) -> float:
-        """Lower the speed limit of the tracking controller, m/s, so that the vehicle does not catch up among people."""
-        people = self.people
-        return speed if people is None or not people.slows else min(speed, people.speed / RESERVE)
-
-    def noted(self, active: tuple[Limit, ...], wanted: Vector) -> tuple[Limit, ...]:
-        """Add the label for people to the active constraints, if their limit is below the `wanted` velocity, m/s."""
-        people = self.people
-        slows = people is not None and people.slows and people.speed < norm(wanted[0], wanted[1], wanted[2])
-        return (*active, _PEOPLE) if slows else active
 
     def _trace(self, own: RobotPlace, clearance: float, horizon: float) -> None:
         sectors = self._sectors

@@ -8,7 +8,7 @@ every robot that can move knows that too. No timeout frees a territory. Proof: S
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 import shapely
@@ -16,22 +16,25 @@ from msgspec import Raw
 from msgspec.structs import replace
 
 from swarm_consensus.network.frame import Anchor, pack_ids, unpack_ids
+from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.known_places import FOR_EVER
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
+from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rule import MotionPermit, Rule, RuleRow, Shortfall
+from swarm_consensus.safety.rules.territories.border import Border, footprint, segment_of
 from swarm_consensus.safety.rules.territories.table import Save, TerritoryTable
 from swarm_consensus.safety.span import RobotPlace, Span
-from swarm_consensus.safety.territory import Border, ClaimStage, Territory, footprint, rings_of, segment_of
-from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.safety.territory import ClaimStage, Territory, rings_of
 
 _SKEW: Final = 2  # ticks by which a frame may be ahead of the receiver's clock
 _ROUNDING: Final = 0.005  # m, covers that of states; less than the clearance that robots add to their footprint
 
 
-class Territories:
+class Territories(Rule):
     """One robot's side of the protocol. No request can break a guarantee, except `revoke` on a false word (A13).
 
     Attributes
@@ -49,7 +52,9 @@ class Territories:
     """
 
     def __init__(self, config: SafetyConfig, peers: PeerTable, stored: Iterable[Territory], save: Save) -> None:
+        super().__init__(RuleRow.TERRITORIES)
         self._config = config
+        self._lookahead = Lookahead(config)
         self._peers = peers
         self._own = config.index
         self.table = TerritoryTable(config, stored, save)
@@ -129,6 +134,20 @@ class Territories:
             self.apply(tick)
         return is_contained
 
+    def prepare(self, tick: int) -> None:
+        if self.is_used:
+            self.apply(tick)
+
+    def supervise(self, permit: MotionPermit) -> None:
+        """Let a holder move without the motion lease and without links."""
+        self.update(int(self._peers.liveness.tick), permit.admitted and permit.cut_off is None)
+        if self.holds:
+            permit.admitted = True
+            permit.cut_off = None
+            permit.rests_on_lease = False
+        if self.holds or self.keeps:
+            permit.needs_link = False
+
     def apply(self, tick: int) -> None:
         """Put the stored table in force. Call it before a frame is used, and before the peers are measured."""
         self.table.store(tick)
@@ -146,7 +165,8 @@ class Territories:
         self._apply_own()
 
     def _note_border(self, entry: Territory) -> None:
-        self._applied[entry.robot], is_own = entry, entry.robot == self._own
+        self._applied[entry.robot] = entry
+        is_own = entry.robot == self._own
         self.borders.pop(entry.robot, None)
         if entry.rings and (entry.stage is ClaimStage.HELD or not is_own):
             self.borders[entry.robot] = Border(entry.shape, Limit("territory", entry.robot), is_own)
@@ -240,19 +260,24 @@ class Territories:
         silent = [robot for robot in peers.placed if peers.lease.granted[robot] < since]
         return all(places.gap[robot] >= peers.margins.contact[robot] + places.rho[robot] for robot in silent)
 
-    def held_borders(self) -> list[tuple[int, float, Vector]]:
-        """Return the holder, the distance and the shortest vector to this robot, m, of each border that binds it."""
+    def shortfalls(self) -> Sequence[Shortfall]:
+        roster = self._config.roster
         found = []
         for robot, border in self.borders.items():
             is_binding = self._applied[robot].stage is ClaimStage.HELD and (robot == self._own or not self.holds)
             if is_binding and not border.is_crossed(self._segment):  # across one, the robot stops anyway
                 (x, y), (u, v) = shapely.get_coordinates(shapely.shortest_line(border.closed, self._segment)).tolist()
-                found.append((robot, math.hypot(u - x, v - y), (u - x, v - y, 0.0)))
+                lack = footprint(roster[self._own]) - math.hypot(u - x, v - y)
+                found.append(Shortfall(lack, (u - x, v - y, 0.0), f"the border of {roster[robot].name}'s territory"))
         return found
 
-    def keep(self, into: Constraints, clearance: float, horizon: float, step: float, gain: float) -> None:
-        """Add the constraints of the territories. The arguments are those of `keep_others`; `clearance` is in m."""
-        peers, segment = self._peers, self._segment if self.borders else None
+    def constrain(self, into: Constraints) -> None:
+        if not self.is_used:
+            return
+        peers = self._peers
+        segment = self._segment if self.borders else None
+        clearance = peers.margins.footprint(self._own) + CLEARANCE
+        horizon, step, gain = self._lookahead.horizon, self._lookahead.step, self._lookahead.gain
         if peers.is_confined and not (self.holds and self._own in self.borders):
             into.add_stop(Limit("territory", self._own))
         for robot, border in self.borders.items():

@@ -16,12 +16,12 @@ import shapely
 from msgspec import Meta, Raw
 
 from swarm_consensus.errors import try_decode
-from swarm_consensus.network.decoded_frame import note
+from swarm_consensus.network.decoded_frame import DIGEST, note
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.per_site import PerSite
 from swarm_consensus.safety.territory import ClaimStage, Territory
 
-DIGEST, ENTRIES = "territories", "territory"  # topics
+ENTRIES: Final = "territory"  # a topic, like DIGEST
 _PER_NOTE: Final = 8  # entries
 _BUDGET: Final = 400  # bytes of a note, unless its first entry is longer
 _REPEATS: Final = 3  # frames with entries, after a change or a neighbour's other digest

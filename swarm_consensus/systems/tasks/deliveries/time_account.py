@@ -9,8 +9,8 @@ from functools import lru_cache
 from typing import Any
 
 from swarm_consensus.evaluation.judge import Sheet
-from swarm_consensus.robot.messages import SpeedRule, Status
-from swarm_consensus.safety.limits import kind_of_label
+from swarm_consensus.robot.messages import Status
+from swarm_consensus.safety.limits import SpeedRule, kind_of_label
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.tasks.model.status import TaskStatus

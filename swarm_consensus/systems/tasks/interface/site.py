@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.network.access_points import AccessPoints
-from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, fence_corners
+from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario

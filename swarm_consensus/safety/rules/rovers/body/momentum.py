@@ -5,12 +5,10 @@ from __future__ import annotations
 import math
 from collections import deque
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from swarm_consensus.safety.rules.rovers.body.shape import SLIP, Travel
-from swarm_consensus.safety.vehicle import VehicleModel
-
-OLDEST_ODOMETRY_S: Final = 0.5
+from swarm_consensus.safety.vehicle import OLDEST_ODOMETRY_S, VehicleModel
 
 
 class _Peaks(NamedTuple):

@@ -22,7 +22,7 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import UNSEEN, Limit
 from swarm_consensus.safety.obstacles import decomposed
 from swarm_consensus.safety.rules.rovers.body.floor import SeenFloor
 from swarm_consensus.safety.rules.rovers.body.leaving import Allowance, are_behind
@@ -30,7 +30,7 @@ from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.body.shape import NOISE, BodyShape, BodySweep
 from swarm_consensus.safety.rules.rovers.body.station import StationSurface
 from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-from swarm_consensus.safety.rules.scans.outline import SCAN, UNSEEN
+from swarm_consensus.safety.rules.scans.outline import SCAN
 from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 

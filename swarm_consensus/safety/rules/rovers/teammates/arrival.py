@@ -24,10 +24,10 @@ class Arrival:
         self._stands_until = -1  # tick
         self.placed_at = 0
 
-    def update(self, peers: PeerTable, is_admitted: bool) -> bool:
+    def update(self, peers: PeerTable, pairing: Pairing, is_admitted: bool) -> bool:
         """Return whether the robot must stand in this tick."""
-        pairing, liveness, tick = peers.pairing, peers.liveness, int(peers.liveness.tick)
-        assert pairing is not None
+        liveness = peers.liveness
+        tick = int(liveness.tick)
         placed_at = max(peers.placed_at, tick if self._config.anywhere and not is_admitted else 0)
         if placed_at > self.placed_at:
             self.placed_at = placed_at

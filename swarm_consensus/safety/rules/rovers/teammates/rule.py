@@ -17,13 +17,17 @@ import math
 
 import shapely
 
-from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.clearances import CLEARANCE, turning_clearance
 from swarm_consensus.safety.constraints import Constraints
+from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.lease import bits_from
-from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.limits import Limit, SpeedRule
 from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.rule import Measurement, MotionPermit, Rule, RuleRow, SpeedCaps
+from swarm_consensus.safety.rules.rovers.rule import RoverRule
 from swarm_consensus.safety.rules.rovers.teammates.arrival import Arrival
 from swarm_consensus.safety.rules.rovers.teammates.contact import ContactWatch
 from swarm_consensus.safety.rules.rovers.teammates.floor import TeammateFloor
@@ -34,15 +38,16 @@ from swarm_consensus.safety.rules.rovers.teammates.hiding_places import (
     simplified,
 )
 from swarm_consensus.safety.rules.rovers.teammates.impasse import impasse_of
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel, oldest_sweep, scan_period
+from swarm_consensus.safety.rules.rovers.teammates.model import oldest_sweep, scan_period
 from swarm_consensus.safety.rules.rovers.teammates.pairing import Pairing
 from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
 from swarm_consensus.safety.rules.rovers.teammates.sweep import sweep_times
 from swarm_consensus.safety.rules.rovers.teammates.visibility import VisibilityMonitor
-from swarm_consensus.safety.rules.scans.perception import Perception
+from swarm_consensus.safety.rules.scans.rule import ScanRule
 from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.view import ScanView
 from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.utilities.arrays import Vector, norm
 
 SPARE = 0.02  # m, that stay between two bodies
 MANUAL_SPEED = 0.3  # m/s, under a joystick out of contact
@@ -57,8 +62,8 @@ _PLACED = Hold(Reason.NO_QUORUM, "joining: waiting until no robot relies on its 
 _DOUBTFUL = Hold(Reason.BLOCKED, "stopped: the log has not confirmed its version of the site; restore the radio")
 
 
-class TeammateRule:
-    """Call `observe` and `update` in each tick after the scans, and `path.note` with the command.
+class TeammateRule(Rule):
+    """Stands in for the motion lease.
 
     Attributes
     ----------
@@ -72,9 +77,19 @@ class TeammateRule:
         Set it while teammates may obey a later site than this robot. Its scans then allow no motion.
     """
 
-    def __init__(self, config: SafetyConfig, model: TeammateModel, perception: Perception) -> None:
-        vehicle = config.vehicle
+    def __init__(self, safety: SafetyFilter) -> None:
+        super().__init__(RuleRow.TEAMMATES, SpeedRule.TEAMMATES)
+        config, peers = safety.config, safety.peers
+        vehicle, model = config.vehicle, config.teammates
+        assert model is not None
+        perception = safety.get(ScanRule).perception
+        self.pairing = Pairing(config, model, peers.places, peers.margins, peers.liveness)
+        peers.state_lifetime = self.pairing.keep
         self._config = config
+        self._peers = peers
+        self._walls = safety.walls
+        self._rover = safety.find(RoverRule)
+        self._gain = Lookahead(config).gain
         self._model = model
         self._perception = perception
         self._age = 1.5 * scan_period(vehicle)  # s, of a sweep when it is last used, unless the next one is lost
@@ -117,28 +132,60 @@ class TeammateRule:
     @property
     def hold(self) -> Hold | None:
         """Why the robot must stand."""
-        return _PLACED if self._is_waiting else None if self._has_joystick else self.contact.hold
+        if self._is_waiting:
+            return _PLACED
+        return None if self._has_joystick else self.contact.hold
 
-    def observe(self, peers: PeerTable, speed: float, is_admitted: bool, has_joystick: bool) -> None:
-        """Begin a tick with the vehicle's measured speed, m/s. `has_joystick`: the takeover input has a command."""
-        config, pairing, tick = self._config, peers.pairing, int(peers.liveness.tick)
-        assert pairing is not None
-        self._has_joystick = has_joystick
-        self.path.observe(tick * config.period, speed)
+    def observe(self, vehicle: Measurement) -> None:
+        creeps = self._rover is not None and self._rover.body.creeps
+        off_floor = 0.0
+        if self._rover is not None and (creeps or not self._has_clearance()):
+            off_floor = max(self._rover.body.off_floor, 0.0 if creeps else CLEARANCE)  # only creep mode keeps it on
+        self._note_motion(vehicle)
+        self._set_limits(self._walls.sensed is not None, creeps, off_floor)
+
+    def _has_clearance(self) -> bool:
+        return self._walls.space.is_clear(self._peers.here, turning_clearance(self._config) - CLEARANCE)
+
+    def limit_speed(self, caps: SpeedCaps) -> None:
+        caps.setpoint = min(caps.setpoint, self.pace)
+
+    def supervise(self, permit: MotionPermit) -> None:
+        permit.cut_off = permit.barred or self.hold
+        permit.rests_on_lease = False
+
+    def let_through(self, linear: Vector, yaw_rate: float, share: float) -> float:
+        speed, limit = norm(*linear), self.limit
+        if limit == 0.0 and self._config.vehicle.footprint is not None:  # a turn moves its outline too
+            return 0.0
+        return limit / speed if share * speed > limit else share
+
+    def note_command(self, linear: Vector, yaw_rate: float, share: float) -> None:
+        self.path.note(share * linear[0])
+
+    def reported_speed(self) -> float:
+        return self.pace
+
+    def _note_motion(self, vehicle: Measurement) -> None:
+        """Record the vehicle's path and its scans, and decide whether it must wait after a placement."""
+        config, peers, pairing = self._config, self._peers, self.pairing
+        tick = int(peers.liveness.tick)
+        self._has_joystick = vehicle.has_joystick
+        self.path.observe(tick * config.period, abs(vehicle.forward))
         self._note_scans(tick * config.period)
-        is_new_here = self._arrival.update(peers, is_admitted)
+        is_new_here = self._arrival.update(peers, pairing, vehicle.is_admitted)
         pairing.areas.update(peers.here, may_promise=not is_new_here and peers.is_at_state(config.index))
         self._is_waiting = is_new_here or pairing.areas.is_broken(peers.here)
         self.contact.update(peers.liveness, self._is_waiting)
 
-    def update(self, peers: PeerTable, is_located: bool, creeps: bool, off_floor: float) -> None:
+    def _set_limits(self, is_located: bool, creeps: bool, off_floor: float) -> None:
         """Set the limits.
 
         The robot `is_located` while its vehicle is at its segment. It is `off_floor`, m, from where teammates assume
         that robots move.
         """
-        config, pairing, tick = self._config, peers.pairing, int(peers.liveness.tick)
-        assert pairing is not None
+        config, peers, pairing = self._config, self._peers, self.pairing
+        tick = int(peers.liveness.tick)
         now = tick * config.period
         doubted = {robot for robot in range(len(config.roster)) if not peers.is_at_state(robot)}
         is_located = is_located and config.index not in doubted
@@ -174,7 +221,11 @@ class TeammateRule:
             near = [each for each in others if gaps[each] < _STANDOFF]
             self.impasse = _DOUBTFUL if self.doubts_site else impasse_of(config, peers, near, off_floor)
 
-    def keep(self, into: Constraints, peers: PeerTable, gain: float) -> None:
+    def constrain(self, into: Constraints) -> None:
+        self._keep_standoff(into, self._peers, self._gain)
+        self.pairing.areas.keep(into, self._peers.here, self._gain)
+
+    def _keep_standoff(self, into: Constraints, peers: PeerTable, gain: float) -> None:
         """Keep some gap, since without one the robot could not even back away. Safety does not need this.
 
         A robot that has shut down needs one too when it starts again, unless the scans show that it is gone.

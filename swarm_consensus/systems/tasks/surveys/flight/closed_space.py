@@ -9,7 +9,7 @@ import shapely
 
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.territory import segment_of
+from swarm_consensus.safety.rules.territories.border import segment_of
 from swarm_consensus.utilities.arrays import Array
 
 _BORDER = 10.0  # m around a lost robot's region, within which the border of a territory counts as part of it

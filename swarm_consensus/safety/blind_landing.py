@@ -15,19 +15,9 @@ class BlindLanding:
     """`spare` is the distance that the drone may still move sideways, m. Set it when the drone is cut off."""
 
     def __init__(self, config: SafetyConfig) -> None:
-        self._flies: bool = config.vehicle.dims == 3
         self._period: float = config.period
         self._ahead: float = config.period + config.roster[config.index].silence  # s, for which a command may last
-        self._is_requested = False
         self.spare = 0.0
-
-    def request(self, must_land: bool) -> None:
-        self._is_requested = must_land
-
-    @property
-    def is_granted(self) -> bool:
-        """Whether the robot may move under this rule while it has no lease. A rover never may."""
-        return self._is_requested and self._flies
 
     def share(self, result: FilterResult, share: float, keeps_column: bool) -> float:
         """Reduce the share of a filtered velocity to what the rule allows, and charge it to the spare travel."""
