@@ -1,4 +1,4 @@
-"""MkDocs hooks: generate reference pages and redirects, and make the site work from ``file://``."""
+"""MkDocs hooks: generate reference pages, and make the site work from ``file://``."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import argparse
 import ast
 import html
 import json
-import posixpath
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -20,29 +19,6 @@ WORKER_SHIM = """if (location.protocol === "file:") {
   const url = URL.createObjectURL(new Blob([SOURCE], {type: "text/javascript"}));
   window.Worker = class extends Worker { constructor() { super(url); } };
 }
-"""
-# Released pages that have moved, and their new addresses. A reader's anchor is kept unless the address has one.
-REDIRECTS = {
-    "agreement.md": "specification/agreement.md",
-    "averaging.md": "specification/averaging.md",
-    "cluster.md": "command-line.md#sweeps-on-a-cluster",
-    "design.md": "concepts.md",
-    "flight-tests.md": "specification/flight-tests.md",
-    "frames.md": "specification/frames.md",
-    "graphs.md": "specification/graphs.md",
-    "optimization.md": "specification/optimization.md",
-    "traffic.md": "specification/traffic.md",
-    "trust.md": "specification/trust.md",
-    "tutorials/radio.md": "tutorials/first-run.md#when-the-radio-fails",
-}
-REDIRECT_PAGE = """<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="robots" content="noindex">
-<title>Moved</title>
-<script>location.replace("{page}" + ("{anchor}" || location.hash))</script>
-<p>This page has moved to <a href="{page}{anchor}">{page}</a>.</p>
-</html>
 """
 OUTSIDE_LINK = re.compile(r"\[([^]]*)\]\(((?:\.\./)+)[^)]*\)")
 
@@ -109,20 +85,9 @@ def on_page_content(content: str, **_: Any) -> str:
     return re.sub(r"<p>\.\. math::(.*?)</p>", r"<p><code>\1</code></p>", content, flags=re.S).replace(":math:", "")
 
 
-def write_redirects(site: Path) -> None:
-    """Write a page at each old address that sends the browser to the new one."""
-    for old, new in REDIRECTS.items():
-        name, mark, anchor = new.partition("#")
-        page = posixpath.relpath(name, posixpath.dirname(old) or ".").removesuffix(".md") + ".html"
-        path = (site / old).with_suffix(".html")
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(REDIRECT_PAGE.format(page=page, anchor=mark + anchor), encoding="utf-8")
-
-
 def on_post_build(config: Any) -> None:
-    """Write the redirects, and embed the search worker in a script: browsers start no worker from ``file://``."""
+    """Embed the search worker in a script: browsers start no worker from ``file://``."""
     site = Path(config.site_dir)
-    write_redirects(site)
     (worker,) = site.glob("assets/javascripts/workers/search.*.js")
     shim = WORKER_SHIM.replace("SOURCE", json.dumps(worker.read_text(encoding="utf-8")))
     (site / config.extra["polyfills"][0]).write_text(shim, encoding="utf-8")

@@ -20,7 +20,6 @@ and `Member` gives your own robots locks, a replicated log and jobs. These names
 from importlib import import_module
 
 from swarm_consensus import compiled as compiled
-from swarm_consensus import moved as moved
 
 __version__ = "0.7.0"
 

@@ -15,12 +15,10 @@ from pathlib import Path
 import pytest
 from house import loaded
 
-from swarm_consensus.moved import MOVED, successor
-
 ROOT = Path(__file__).parents[1] / "swarm_consensus"
 # Each top-level package may import itself and those in a lower layer.
 LAYERS = [
-    {"compiled", "errors", "moved", "utilities"},
+    {"compiled", "errors", "utilities"},
     {"graph", "network"},
     {"safety"},
     {"consensus", "motion", "agreement", "optimization"},
@@ -226,29 +224,12 @@ def test_folders_have_no_import_cycle_at_any_depth() -> None:
 
 
 @pytest.mark.slow
-def test_the_package_imports_no_module_by_its_old_path() -> None:
-    names = {name for path in modules() for name in imported(path) if name.startswith("swarm_consensus.")}
-    assert {name for name in names if successor(name)} == set()
-
-
-@pytest.mark.slow
-def test_every_old_path_leads_to_a_module() -> None:
-    assert [old for old in MOVED if successor(f"swarm_consensus.{old}") not in PATHS] == []
-
-
-@pytest.mark.parametrize("old", ["member.member", "console.picture", "motion.safety.links", "rl.observation"])
-def test_a_module_of_a_moved_package_is_loaded_once(old: str) -> None:
-    name = f"swarm_consensus.{old}"
-    assert import_module(name) is import_module(successor(name))
-
-
-@pytest.mark.slow
 def test_the_top_level_names_load_on_first_use() -> None:
     program = """
 import sys, swarm_consensus as sc
 assert "numpy" not in sys.modules
 from swarm_consensus import Member, Options, PreferredVelocity, Situation, System, run_world
-from swarm_consensus.run.run import run
+from swarm_consensus.runner import run
 assert run is run_world and "rclpy" not in sys.modules and "Member" in dir(sc) and not hasattr(sc, "Simulator")
 """
     assert subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False).stderr == ""

@@ -73,12 +73,6 @@ def test_generator_of_a_committed_file_runs_when_named(started: list[str]) -> No
     assert started == ["readme_animation"]
 
 
-def test_released_names_still_run(started: list[str]) -> None:
-    assert benchmarks.run_benchmarks(list(benchmarks.RENAMED)) == 0
-    assert started == list(benchmarks.RENAMED.values())
-    assert not set(benchmarks.RENAMED) & set(SCRIPTS)
-
-
 def test_every_benchmark_is_in_one_of_the_four_folders_and_has_a_name_of_its_own() -> None:
     assert {path.stem for path in (ROOT / "bench").glob("*.py")} == TOOLS
     assert {path.parent.name for path in FILES} == {"campaigns", "external", "figures", "timing"}

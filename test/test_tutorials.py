@@ -195,7 +195,7 @@ def has_anchor(page: Path, place: str) -> bool:
     text = page.read_text(encoding="utf-8")
     headings = re.findall(r"^#+ (.*)$", text, re.MULTILINE)
     anchors = {anchor(re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", each)) for each in headings}
-    return place in anchors or f'<a id="{place}">' in text
+    return place in anchors
 
 
 @pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.relative_to(ROOT).as_posix())
@@ -220,29 +220,3 @@ def test_the_site_hook_removes_only_links_that_leave_the_manual() -> None:
     hook = HOOKS["on_page_markdown"]
     page = SimpleNamespace(file=SimpleNamespace(src_uri="tutorials/first-run.md"))
     assert hook("[a](../worlds.md) [b](../../worlds/swap.yaml)", page) == "[a](../worlds.md) b"
-
-
-RELEASED = """
-agreement autopilots averaging bases behaviours benchmarks calibration cluster command-line concepts console crazyflie
-design fleet flight-tests flying frames glossary graphs guarantees how-to/docks how-to/explore how-to/external
-how-to/flight-recorder how-to/jobs how-to/learning how-to/member how-to/operators how-to/scanner index maps optimization
-python report ros traffic trust tutorials/first-run tutorials/gazebo tutorials/nav2 tutorials/python tutorials/radio
-tutorials/your-behaviour tutorials/your-robot tutorials/your-world vehicles worlds
-"""
-
-
-def test_every_released_page_remains_or_has_a_redirect() -> None:
-    gone = {f"{name}.md" for name in RELEASED.split() if not (ROOT / "docs" / f"{name}.md").exists()}
-    assert gone <= HOOKS["REDIRECTS"].keys()
-
-
-@pytest.mark.parametrize("old", HOOKS["REDIRECTS"])
-def test_a_redirect_replaces_no_page_and_leads_to_one(old: str, tmp_path: Path) -> None:
-    HOOKS["write_redirects"](tmp_path)
-    written = (tmp_path / old).with_suffix(".html").read_text(encoding="utf-8")
-    ((name, place),) = re.findall(r'location.replace\("(.*)\.html" \+ \("#?(.*)" \|\| location.hash\)\)', written)
-    page = ROOT / "docs" / old
-    target = page.parent / f"{name}.md"
-    assert not page.exists()
-    assert target.is_file()
-    assert not place or has_anchor(target, place)

@@ -23,7 +23,6 @@ from rich.console import Console
 from rich.table import Table
 from simulator.lone import LoneFacts
 
-from swarm_consensus import scenario
 from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.network.frame import MTU, Frame, Parcels, encode
@@ -35,8 +34,10 @@ from swarm_consensus.systems.charging.device import Station
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, DockModel, Rights
 from swarm_consensus.systems.charging.permits import DockPermits
+from swarm_consensus.systems.charging.schema import Claims
 from swarm_consensus.systems.shared_log.configuration import lease_of
 from swarm_consensus.systems.shared_log.log_node import LogConfig
+from swarm_consensus.systems.shared_log.schema import Permits
 from swarm_consensus.utilities.arrays import Array
 
 QUEUE = "dock"
@@ -46,7 +47,7 @@ _PLACE = DockModel(QUEUE, np.zeros(2), 1.0, 40.0, np.zeros((1, 2)))
 _decoder = msgspec.msgpack.Decoder(Parcels)
 
 
-def orders(given: scenario.Claims | scenario.Permits) -> DockConfig:
+def orders(given: Claims | Permits) -> DockConfig:
     """Return the configuration of one dock with one slot, with the given lease timing."""
     return DockConfig((_PLACE,), ((QUEUE, ((0, 0),)),), lease_of(given, 0.01, RATE))
 
@@ -64,9 +65,9 @@ class ByClaim:
 
     def __init__(self, loss: float, seed: int) -> None:
         self.loss, self.rng, self.tick = loss, np.random.default_rng(seed), 1000
-        self.rights = DockClaims(0, orders(scenario.Claims()))
+        self.rights = DockClaims(0, orders(Claims()))
         self.rights.wanted = frozenset()
-        self.station = Station(0, 1, orders(scenario.Claims()).lease, FrameVerifier(None, b"", MemoryMarks()))
+        self.station = Station(0, 1, orders(Claims()).lease, FrameVerifier(None, b"", MemoryMarks()))
         self.air = Count()
         # the robot's and the dock's frames of the previous tick
         self._said: tuple[bytes | None, bytes | None] = (None, None)
@@ -91,7 +92,7 @@ class ByLog:
 
     def __init__(self, hears: Array, loss: float, seed: int) -> None:
         self.hears, self.loss, self.rng, self.tick = hears, loss, np.random.default_rng(seed), 1000
-        config, docks = LogConfig(tuple(range(COUNT)), SETTINGS, MeshSettings()), orders(scenario.Permits())
+        config, docks = LogConfig(tuple(range(COUNT)), SETTINGS, MeshSettings()), orders(Permits())
         self.robots = []
         for i in range(COUNT):
             semaphores = Semaphores(docks.counts)

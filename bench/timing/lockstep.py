@@ -14,9 +14,9 @@ from pathlib import Path
 
 from rich.console import Console
 from rich.table import Table
-from swarm_consensus.run.run import run
 
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
 
 SECONDS = 20.0
 TICK_S = 0.05  # duration of a one-tick run

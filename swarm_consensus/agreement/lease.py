@@ -130,6 +130,3 @@ class TokenGate:
             return False
         self.highest = token
         return True
-
-
-Gate = TokenGate  # its name in 0.1.0

@@ -85,5 +85,3 @@ class Requests:
                 else:
                     self._session = self._nonce = 0
         return found
-
-    hear = match  # its name in 0.1.0

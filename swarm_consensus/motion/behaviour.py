@@ -400,7 +400,6 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
     unreachable: str = ""
 
 
-Wish = PreferredVelocity  # the name in version 0.1
 Law: TypeAlias = Callable[[Situation], PreferredVelocity]
 Maker: TypeAlias = Callable[[Briefing], Law]
 MAKERS: dict[str, Maker] = {}  # registered behaviour factories, by name

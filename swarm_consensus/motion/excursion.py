@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from enum import Enum
+from enum import StrEnum
 from typing import Final
 
 import shapely
@@ -18,7 +18,7 @@ def round_trip(way: float, speed: float) -> float:
     return way / speed + way / (PACE * speed) + SPARE_S
 
 
-class ExcursionPhase(str, Enum):
+class ExcursionPhase(StrEnum):
     TOGETHER = "together"  # the robot moves under the motion lease, and keeps its links
     CLAIMING = "claiming"  # it stands until the others have granted its territory, and know that it leaves
     APART = "apart"  # it follows its mission inside the territory

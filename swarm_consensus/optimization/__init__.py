@@ -8,7 +8,7 @@ from swarm_consensus.optimization.exchange import Exchange
 from swarm_consensus.optimization.field import Basis, Survey, blended
 from swarm_consensus.optimization.loans import Purse
 from swarm_consensus.optimization.negotiation import Settlement, negotiate
-from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings, Settings
+from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings
 from swarm_consensus.optimization.price import Unit, share
 from swarm_consensus.optimization.pursuit import Pursuer
 from swarm_consensus.optimization.smooth import Logistic, Smooth
@@ -29,7 +29,6 @@ __all__ = [
     "Pursuer",
     "Quadratic",
     "Scaled",
-    "Settings",
     "Settlement",
     "Smooth",
     "Survey",

@@ -104,9 +104,6 @@ class NegotiatorSettings:
             )
 
 
-Settings = NegotiatorSettings  # the name in version 0.1
-
-
 @dataclass(slots=True)
 class Negotiator:
     """One robot's consensus ADMM node, which minimises the sum of all robots' terms.

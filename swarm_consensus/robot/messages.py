@@ -328,7 +328,3 @@ class TickOutput(msgspec.Struct, frozen=True):
     command: VelocityCommand
     frame: bytes  # one frame for the radio
     status: Status | None  # None if it was not requested; nodes publish it twice per second
-
-
-# Names of version 0.1
-Command, Stimulus, Response = VelocityCommand, TickInput, TickOutput

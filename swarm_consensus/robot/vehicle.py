@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-from typing import Any, Final
+from typing import Final
 
 from swarm_consensus.safety.vehicle import LEASH, LIFT, VehicleModel
 from swarm_consensus.utilities.arrays import Vector
@@ -44,10 +43,3 @@ def takeoff_altitude(model: VehicleModel, floor: float, start: float) -> float:
 def barometer_error(height: float) -> float:
     """Return a barometer's error bound at a height above the pad, m, in air 20 K off the standard temperature."""
     return 0.15 + 0.07 * abs(height)
-
-
-def __getattr__(name: str) -> Any:
-    """Forward the names that drivers for version 0.1 import from here."""
-    if name not in {"admit", "follow", "followed_point", "heading_of"}:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return getattr(import_module("swarm_consensus.robot.tracking.following"), name)

@@ -22,28 +22,6 @@ MADE = {
     "play_picture",
     "readme_animation",
 }
-RENAMED = {  # the names in earlier releases
-    "altered": "altered_frames",
-    "asked": "log_queries",
-    "bundles": "file_distribution",
-    "claims": "dock_reservations",
-    "council": "byzantine_mesh",
-    "features": "behaviours",
-    "hostile": "hostile_commands",
-    "hundred": "hundred_robots",
-    "liars": "byzantine_agreement",
-    "members": "etcd",
-    "mutants": "raft_mutants",
-    "peers": "irsim_comparison",
-    "picture": "readme_animation",
-    "roles": "revocation",
-    "seals": "authentication",
-    "sensing": "unmapped_obstacles",
-    "sharing": "log_load",
-    "sight": "line_of_sight",
-    "trajectories": "compare",
-    "ways": "path_planning",
-}
 
 
 def run_benchmarks(names: Sequence[str]) -> int:
@@ -58,7 +36,6 @@ def run_benchmarks(names: Sequence[str]) -> int:
     known = {path.stem: path for path in sorted(folder.glob("*/*.py")) if _is_benchmark(path)}
     if not known:
         raise InputError(["swarm bench runs the benchmarks of a source checkout, and this is an installed package"])
-    names = [RENAMED.get(name, name) for name in names]
     unknown = [name for name in names if name not in known]
     if unknown:
         raise InputError(f"there is no benchmark '{name}'{nearest(name, known)}" for name in unknown)

@@ -4,12 +4,6 @@ Lengths are in metres, times in seconds, angles in radians; the world frame is E
 `swarm schema` takes each field's description from its trailing comment.
 """
 
-from typing import TYPE_CHECKING
-
-from swarm_consensus.moved import moved_class
 from swarm_consensus.scenario.basics import *  # noqa: F403
 from swarm_consensus.scenario.vehicles import *  # noqa: F403
 from swarm_consensus.scenario.world import *  # noqa: F403
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_class

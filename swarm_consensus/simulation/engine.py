@@ -500,9 +500,6 @@ class Engine:
         return None if self._channel.airtime is None else self._channel.airtime[: len(self.robots)]
 
 
-Simulation = Engine  # the name in versions 0.1 and 0.2
-
-
 def _held(frame: bytes | None) -> frozenset[int] | None:
     """Return the maintained links that a frame advertises. The verdict uses what was actually transmitted."""
     if frame is None:

@@ -124,7 +124,7 @@ HEAVY = {"scipy", "rclpy", "pybullet", "mujoco", "matplotlib", "rosbags", "jobli
         ("from swarm_consensus.cli import main; main(['check', 'swap', 'docks', 'coverage', 'commanded'])", HEAVY),
         # refused at its last check before ROS is loaded
         (f"from swarm_consensus.cli import main; main({[*COMMAND, '--robot', 'nobody']})", HEAVY),
-        ("import swarm_consensus.run.run", {"rclpy", "pybullet", "matplotlib", "joblib"}),
+        ("import swarm_consensus.runner", {"rclpy", "pybullet", "matplotlib", "joblib"}),
     ],
     ids=["help", "check", "command", "run"],
 )

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.motion.batch import compiled, step
+from swarm_consensus.motion.batch import step
 from swarm_consensus.motion.batch.step import padded, pairs_within
 from swarm_consensus.motion.behaviours.common.flock import FOLLOW, flock_acceleration
 from swarm_consensus.motion.potential import saturate
@@ -155,10 +155,6 @@ def test_non_finite_position_is_refused() -> None:
     position = np.array([[0.0, np.nan], [1.0, 0.0]])
     with pytest.raises(ValueError, match="finite"):
         step.swarm_step(flock(2), position, np.zeros((2, 2)), padded(np.zeros((0, 2), dtype=np.intp), 2))
-
-
-def test_programs_that_ask_for_the_compiled_step_get_it() -> None:
-    assert compiled.swarm_step is step.swarm_step
 
 
 @pytest.mark.release

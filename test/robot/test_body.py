@@ -14,7 +14,6 @@ from hypothesis import strategies as st
 
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, Trail, Trails, decode, messages_of
-from swarm_consensus.robot import vehicle
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput
 from swarm_consensus.robot.presets import presets
@@ -259,11 +258,6 @@ def test_rover_with_inertia_is_at_ground_level_for_any_altitude_datum(orders: Or
     rover = Agent(orders(count=1, vehicle=HUSKY, roster=(peer,)))
     trail = trail_of(rover.tick(tick_input(0, (0, 0, 120.0))))
     assert trail.z == trail.tail[2] == HUSKY.height
-
-
-def test_helpers_that_version_0_1_drivers_import_remain_available() -> None:
-    assert vehicle.heading_of(np.array([0.0, 0.0, 1.0, 0.0])) == pytest.approx(math.pi)
-    assert not hasattr(vehicle, "lead")  # no other name is re-exported
 
 
 @pytest.mark.parametrize(("error", "grounded"), [(0.0, True), (0.3, True), (-0.3, True), (2.0, False)])

@@ -18,7 +18,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.utilities.plugins import PluginError
 
 MODULE = """
-from swarm_consensus.motion.behaviour import Wish
+from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.plugins.system import RobotPart, System
 from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.simulation.device import Device
@@ -57,7 +57,7 @@ class Held(RobotPart):
     def prefer(self, situation):
         self.go("prefer")
         if self.tool.does == "pulls":
-            return Wish([0.0, 0.3, 0.0][: len(situation.position)], arrived=False)
+            return PreferredVelocity([0.0, 0.3, 0.0][: len(situation.position)], arrived=False)
     def say(self):
         self.go("say")
         return {"at": "x" * 300 if self.tool.does == "shouts" else self.index}

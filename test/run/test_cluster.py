@@ -14,11 +14,11 @@ from pathlib import Path
 
 import pytest
 from python_path import python_path
-from swarm_consensus.run.run import resolve
 
 from swarm_consensus.cli import main
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_runs, sweep
+from swarm_consensus.runner import resolve
 
 pytest.importorskip("distributed", reason="dask is not installed: pip install '.[cluster]'")
 pytestmark = pytest.mark.slow

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 from rich.console import Console
-from swarm_consensus.run.run import run
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.recorder import Recorder
 from swarm_consensus.evaluation.report import write_report
 from swarm_consensus.evaluation.verdict import from_json
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
 from swarm_consensus.simulation.record import TickRecord
 
 WORLDS = Path(__file__).parents[2] / "worlds"

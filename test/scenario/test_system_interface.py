@@ -11,7 +11,6 @@ from typing import Any
 import msgspec
 import pytest
 
-from swarm_consensus import scenario as sections
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import DECLARED, Scenario
 from swarm_consensus.scenario.reading.loading import parse
@@ -63,11 +62,9 @@ def test_each_declared_key_belongs_to_one_shipped_system() -> None:
     assert sorted(owners) == sorted((key, owner_of(key).name) for key in DECLARED)
 
 
-def test_a_section_has_the_type_that_its_system_declares_under_its_released_name() -> None:
+def test_a_section_has_the_type_that_its_system_declares() -> None:
     scenario = msgspec.convert(WORLD | {"docks": [{"name": "a", "position_m": [0, 3]}]}, Scenario)
     assert scenario.docks == [Dock("a", [0.0, 3.0])]
-    assert sections.Dock is Dock
-    assert not hasattr(sections, "Dockyard")
 
 
 @pytest.mark.slow

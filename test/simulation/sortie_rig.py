@@ -8,12 +8,12 @@ from typing import Any
 
 import numpy as np
 import yaml
-from swarm_consensus.run.run import make_world
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.messages import LifeState, Status, TickInput, TickOutput, VehicleState, VelocityCommand
 from swarm_consensus.run.options import Options, Physics
+from swarm_consensus.runner import make_world
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

@@ -6,9 +6,9 @@ import importlib.util
 from collections.abc import Sequence
 
 import pytest
-from swarm_consensus.run.run import make_world
 
 from swarm_consensus.run.options import Options, Physics
+from swarm_consensus.runner import make_world
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.rigid import RigidWorld

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 import numpy as np
-from swarm_consensus.run.run import make_world
 
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import make_world
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine

@@ -9,7 +9,6 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
-from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
@@ -20,6 +19,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.runner import run
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.disks import Disks

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from swarm_consensus.run.run import run
 
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
 
 pytestmark = pytest.mark.usefixtures("unrendered_plots")
 

@@ -45,7 +45,7 @@ PLAIN, SEALED, NOTICE = range(3)
 HEAD, TICKET, COUNTER, MAC = 12, 8, 5, 16  # bytes
 WINDOW = 1024  # counters below the highest that are still accepted, once each
 _HEAD = struct.Struct("!BBBB4sI")
-_logger = logging.getLogger("swarm_consensus.member")  # a released name
+_logger = logging.getLogger(__name__)
 
 
 @dataclass(slots=True)

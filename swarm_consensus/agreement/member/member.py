@@ -55,7 +55,7 @@ BURST = 256  # datagrams per step, so that a flood cannot delay timeouts and com
 POLL_S = (0.001, 0.5 / RATE)  # s; shortest and longest interval of polling a transport without `fileno`
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
-_logger = logging.getLogger("swarm_consensus.member")  # a released name
+_logger = logging.getLogger(__name__)
 
 
 def _uptime() -> float:

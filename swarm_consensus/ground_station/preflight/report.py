@@ -80,8 +80,10 @@ def _world(mine: Readiness, config: AgentConfig, text: str, settings: str) -> It
     local = config.fingerprint
     assert local is not None
     if mine.world != local.digest.hex():
-        names = local.differences(mine.sections) if mine.sections else []  # version 0.2 reports none
-        differs = f"differs from the local one{' in ' * bool(names)}{', '.join(names)}"
+        names = local.differences(mine.sections)
+        differs = "differs from the local one"
+        if names:
+            differs += f" in {', '.join(names)}"
         if local.site and names and {*names} <= {*SITE_SECTIONS}:
             yield Problem("world", f"site {differs}: 'swarm fleet update' gives all the same", red=False)
         else:

@@ -341,6 +341,3 @@ def _trusted(params: RobotParameters, scenario: Scenario) -> tuple[Trust | None,
         if params.seal == "none":
             why = "The world file has a security section, so orders and votes are signed regardless of seal"
         raise SwarmError(f"{fault}. {why}") from fault
-
-
-Orders = RobotParameters  # its name in version 0.1

@@ -40,7 +40,6 @@ class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
     """Copies of one world. Arrays have the worlds on their first axis, and the `agents` on their second."""
 
     metadata = {"autoreset_mode": AutoresetMode.SAME_STEP}
-    _team_reward = False  # also for a pickle of 0.4.0
 
     def __init__(
         self,
@@ -136,7 +135,7 @@ class SwarmVectorEnv(VectorEnv):  # type: ignore[misc]
     def __setstate__(self, state: dict[str, Any]) -> None:
         self.__dict__.update(state)
         self._actions = list(self._actions)
-        ages = self._ages = state.get("_ages", np.full(self.num_envs, len(self._actions)))  # 0.4.0 had none
+        ages = self._ages
         if self.seeds:
             everywhere = np.ones(self.num_envs, dtype=bool)
             self._start(everywhere)

@@ -152,9 +152,6 @@ def read_zip(data: bytes, path: Path) -> Features:
     return features
 
 
-read_kmz = read_zip  # a released name
-
-
 def read_shapefiles(files: Mapping[str, bytes], path: Path) -> Features:
     """Return the shapes of all shapefiles among some files, which are given by name; else raise `InputError`."""
     features = Features(path)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from enum import Enum
+from enum import StrEnum
 
 import numpy as np
 import shapely
@@ -21,7 +21,7 @@ TOLERANCE = 0.25  # m, from the goal to the nearest point that the robot can rea
 REPLACED = "a newer goal has replaced it"
 
 
-class GoalState(str, Enum):
+class GoalState(StrEnum):
     ACTIVE = "active"
     SUCCEEDED = "succeeded"
     CANCELED = "canceled"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-from importlib import import_module
 from pathlib import Path
 
 import msgspec
@@ -161,8 +160,3 @@ def test_largest_message_fits_the_transports_limit(keys: Path) -> None:
     chunk = Chunk(2**16 - 1, 255, 255, large, large, bytes(16), large, bytes(LARGEST_MESSAGE), large)
     identity = 0 if "log" not in chunk.__struct_fields__ else 4  # a log's identity is longer than its default
     assert len(End(ADA, keys).wrap(BEA, msgspec.msgpack.encode(chunk))) + identity <= 1100
-
-
-@pytest.mark.parametrize("module", ["datagrams", "member"])
-def test_the_logger_keeps_its_released_name(module: str) -> None:
-    assert import_module(f"swarm_consensus.agreement.member.{module}")._logger.name == "swarm_consensus.member"

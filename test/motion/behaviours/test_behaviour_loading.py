@@ -22,29 +22,29 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.utilities.plugins import PluginError
 
 MODULE = """
-from swarm_consensus.motion.behaviour import Wish, behaviour, law
+from swarm_consensus.motion.behaviour import PreferredVelocity, behaviour, law
 
 def plain(situation):
-    return Wish(0.0 * situation.position, arrived=True)
+    return PreferredVelocity(0.0 * situation.position, arrived=True)
 
 @law("another_name")
 def registered(situation):
-    return Wish(0.0 * situation.position, arrived=True)
+    return PreferredVelocity(0.0 * situation.position, arrived=True)
 
 class Made:
     def __init__(self, briefing):
         self.briefing = briefing
     def __call__(self, situation):
-        return Wish([0.1] * len(situation.position), arrived=False)
+        return PreferredVelocity([0.1] * len(situation.position), arrived=False)
 
 def fails(situation):
     return 1 / (situation.tick < 0)
 
 def flat(situation):
-    return Wish(situation.position[:1], arrived=True)
+    return PreferredVelocity(situation.position[:1], arrived=True)
 
 def lost(situation):
-    return Wish(situation.position * float("nan"), arrived=True)
+    return PreferredVelocity(situation.position * float("nan"), arrived=True)
 
 def mute(situation):
     return None

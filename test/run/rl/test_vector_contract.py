@@ -137,18 +137,6 @@ def test_a_copy_continues_episodes_of_different_ages(mode):
         assert len(envs._actions) <= STEPS + 1
 
 
-def test_the_state_that_0_4_0_pickled_continues():
-    envs, actions = sc.vector_env(WORLD, 2), np.ones((2, 2, 3))
-    envs.reset(seed=0)
-    envs.step(actions)
-    state = copy.deepcopy(envs.__getstate__())
-    del state["_ages"], state["_team_reward"], state["metadata"]
-    old = object.__new__(type(envs))
-    old.__setstate__(state)
-    for _ in range(STEPS):
-        np.testing.assert_equal(old.step(actions), envs.step(actions))
-
-
 def test_bad_options_are_refused():
     with pytest.raises(InputError, match="autoreset_mode is 'next', must be an AutoresetMode or one of 'NextStep'"):
         ours("next")

@@ -12,11 +12,11 @@ from collections.abc import Sequence
 import msgspec
 import numpy as np
 from numpy.typing import NDArray
-from swarm_consensus.run.run import resolve
 
 from experiments.records import Crossed
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import resolve
 from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place

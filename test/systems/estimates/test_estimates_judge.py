@@ -10,12 +10,12 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
-from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.runner import run
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load

@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from swarm_consensus.run.run import run
 
 from swarm_consensus.agreement.folder_disk import open_disk
 from swarm_consensus.agreement.machines import pack
@@ -20,6 +19,7 @@ from swarm_consensus.network.key_files import leaks
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.identity import Person
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
 from swarm_consensus.scenario.identities import secrets_of, simulated_key, swarm_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.audit_log import AuditLog, fault

@@ -22,7 +22,7 @@ from swarm_consensus.robot.planning.progress_monitor import blocker
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.robot.vehicle import heading_of
+from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.rovers.trip import BLOCKED_S
 from swarm_consensus.systems.tasks.model.parts import Part
 from swarm_consensus.systems.tasks.model.task import SurveyArea
@@ -36,7 +36,6 @@ from swarm_consensus.systems.tasks.surveys.flight.steering import FACING, LaneSt
 from swarm_consensus.systems.tasks.surveys.planning.lanes import Lanes
 from swarm_consensus.systems.tasks.surveys.planning.retakes import OBSTRUCTION
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.vehicles.pictures import Trigger as Trigger  # noqa: PLC0414 (its place up to 0.4.0)
 
 PASS_S = 3.0  # without progress, beyond the time to turn round, after which it aims further along the lane
 _MET_S = 15.0  # for which it waits instead, if a robot that has not failed is near
