@@ -36,7 +36,7 @@ from swarm_consensus.cli.preflight import add_preflight
 from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.cli.report import add_report
 from swarm_consensus.cli.sweep import add_sweep
-from swarm_consensus.cli.system_commands import ORIGINAL_COMMANDS, SystemCommands
+from swarm_consensus.cli.system_commands import SystemCommands
 from swarm_consensus.cli.tasks import add_task
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import VIDEO_SIZE, Physics
@@ -97,7 +97,10 @@ def _file_problem(error: OSError) -> str:
 
 
 def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
-    """Return the parser with all subcommands. Users' systems are not loaded for one that they cannot replace."""
+    """Return the parser with all subcommands.
+
+    A built-in subcommand loads no user's system, so that an installed package cannot delay or replace a halt.
+    """
     parser = Parser(prog="swarm", description="Swarm motion control and consensus over an unreliable radio.")
     version = f"swarm_consensus {__version__} ({compiled.BUILD})"
     parser.add_argument("--version", action="version", version=version, help="show the version and the build in use")
@@ -129,7 +132,7 @@ def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
     bench = subcommands.add_parser("bench", help="run the benchmarks of a source checkout")
     bench.add_argument("names", nargs="*", metavar="NAME", help="benchmarks to run (default: all)")
     bench.set_defaults(command=_bench)
-    if arguments and arguments[0] not in (*ORIGINAL_COMMANDS, "--version"):
+    if arguments and arguments[0] not in (*subcommands.choices, "--version"):
         systems.add_installed()
     return parser
 

@@ -23,12 +23,6 @@ if TYPE_CHECKING:
     from swarm_consensus.robot.plugins.command_line import LogView
 
 _SYSTEMS = "swarm_consensus.systems"  # the package of shipped systems, and the entry-point group of users' systems
-# The subcommands of release 0.5.0, the first in which a system could add its own. This list never grows: a user's
-# subcommand may be older than any other of ours, and replaces it.
-ORIGINAL_COMMANDS = frozenset(
-    """run play worlds check import schema report replay log keys command journal console locks decisions jobs geotag
-    task gateway fleet preflight sweep graph calibrate bench""".split()  # noqa: SIM905
-)
 
 
 class SystemCommands:
@@ -36,7 +30,6 @@ class SystemCommands:
 
     def __init__(self, subcommands: Any) -> None:
         self._subcommands = subcommands
-        self._younger: set[str] = set()  # built-in subcommands that a user's may still replace
 
     def add_shipped(self) -> None:
         for path in sorted(Path(__file__).parents[1].glob("systems/*/subcommands.py")):
@@ -46,24 +39,15 @@ class SystemCommands:
         """Add those of users' systems. One that fails gets a note."""
         from swarm_consensus.utilities.plugins import guarded, offered
 
-        self._younger = {*self._subcommands.choices} - ORIGINAL_COMMANDS
         for name in sorted(offered(_SYSTEMS)):
-            from swarm_consensus.robot.plugins.hooks import hook
-            from swarm_consensus.robot.plugins.system import System
             from swarm_consensus.scenario.systems import system_type
 
             try:
-                if add := hook(system_type(name), System, "add_subcommands"):
-                    guarded("add_subcommands", add)(self)
+                guarded("add_subcommands", system_type(name).add_subcommands)(self)
             except SwarmError as error:
                 sys.stderr.write(f"swarm: note: system {name}: {error}\n")
 
     def add(self, name: str, summary: str, run: Callable[[argparse.Namespace], int]) -> argparse.ArgumentParser:
-        if name in self._younger:
-            self._younger.remove(name)
-            del self._subcommands.choices[name]
-            listed = self._subcommands._choices_actions  # argparse has no public way to remove a line of the help
-            listed[:] = [each for each in listed if each.dest != name]
         if name in self._subcommands.choices:
             raise SwarmError(f"the subcommand '{name}' exists; choose another name")
         parser: argparse.ArgumentParser = self._subcommands.add_parser(name, help=summary.replace("%", "%%"))

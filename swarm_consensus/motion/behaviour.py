@@ -404,11 +404,6 @@ Law: TypeAlias = Callable[[Situation], PreferredVelocity]
 Maker: TypeAlias = Callable[[Briefing], Law]
 MAKERS: dict[str, Maker] = {}  # registered behaviour factories, by name
 _SHIPPED_PACKAGE = "swarm_consensus.motion.behaviours"
-# The behaviours of release 0.5.0. This list never grows: a user's behaviour may be older than any other of ours, and
-# wins over it.
-ORIGINAL_BEHAVIOURS = {
-    *"coverage explore external flocking follow formation go_to patrol rendezvous seek tasks wait".split()  # noqa: SIM905
-}
 
 
 def is_built_in(maker: Maker) -> bool:
@@ -421,12 +416,13 @@ def behaviour(name: str) -> Callable[[Maker], Maker]:
     Raises
     ------
     ValueError
-        If another module has registered the name. The same module may do so again, as a notebook cell does.
+        If another of your modules has registered the name. The same module may do so again, as a notebook cell does.
+        A built-in behaviour of that name is replaced.
     """
 
     def register(maker: Maker) -> Maker:
         other = MAKERS.get(name, maker)
-        if name not in ORIGINAL_BEHAVIOURS and is_built_in(other) != is_built_in(maker):
+        if is_built_in(other) != is_built_in(maker):  # a user's behaviour wins, whichever is imported first
             MAKERS[name] = other if is_built_in(maker) else maker
         elif other.__module__ != maker.__module__:
             raise ValueError(f"behaviour '{name}' is registered already, by {other.__module__}")
@@ -443,7 +439,8 @@ def law(name: str) -> Callable[[Law], Law]:
     Raises
     ------
     ValueError
-        If another module has registered the name. The same module may do so again, as a notebook cell does.
+        If another of your modules has registered the name. The same module may do so again, as a notebook cell does.
+        A built-in behaviour of that name is replaced.
     """
 
     def register(function: Law) -> Law:

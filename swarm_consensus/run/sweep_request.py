@@ -12,7 +12,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.series import series_of
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.plugins.hooks import Hooks
+from swarm_consensus.robot.plugins.user_object import UserObject
 from swarm_consensus.run.sweep_figure import RunCurves, curves_of
 from swarm_consensus.run.sweep_metrics import Arrays, Metric, evaluate
 from swarm_consensus.simulation.physics.world import Contact
@@ -51,7 +51,7 @@ class SweepRequest:
         except InputError as error:  # a series may be missing because the user's behaviour has failed
             notes = [f"note on seed {verdict.seed}: {note}" for note in verdict.notes]
             raise InputError([*error.problems, *notes]) from None
-        judges = [judge for judge in monitor.judges if isinstance(judge, Hooks)]  # those of a user's systems
+        judges = [judge for judge in monitor.judges if isinstance(judge, UserObject)]  # those of a user's systems
         judged = [name for judge in judges for name, value in judge.metrics().items() if isinstance(value, Real)]
         return SweptRun(
             number=number,

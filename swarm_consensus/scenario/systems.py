@@ -12,7 +12,8 @@ from numpy.typing import NDArray
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
 from swarm_consensus.motion.behaviours.loading import GROUP as BEHAVIOURS
-from swarm_consensus.robot.plugins.system import System, UserSystem
+from swarm_consensus.robot.plugins.system import System
+from swarm_consensus.robot.plugins.user_object import UserObject
 from swarm_consensus.scenario import Plugin, Radio, Scenario
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.registry import GROUP, SHIPPED, shipped
@@ -21,13 +22,16 @@ from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, load, mi
 if TYPE_CHECKING:
     from swarm_consensus.robot.messages import StatusReport
 
-# The keys of release 0.3.0, the first in which a system could declare its own. This list never grows: a user's key may
-# be older than any other of ours, and wins over it.
-ORIGINAL_KEYS = frozenset(
-    """file_version name bounds_m radio robots duration_s description altitude_m origin floor_plan obstacles parking_m
-    people pedestrians vehicles shared_map armed mission external faults notices gusts sortie quantities lies choices
-    agreement squads decisions bundle security operators commands attackers battery docks claims systems control
-    expect""".split()  # noqa: SIM905
+# A user's system may take any key but these. If it took `obstacles`, the file would list walls that no robot knows.
+PROTECTED_KEYS = frozenset(
+    {
+        *("file_version", "name", "duration_s", "systems", "expect"),  # what the file is, and how a run is judged
+        *("bounds_m", "altitude_m", "origin", "floor_plan", "obstacles", "parking_m"),  # the site
+        *("people", "shared_map"),  # what scanners see
+        *("robots", "vehicles", "radio", "control", "mission", "external", "sortie"),  # the robots, and how they move
+        *("battery", "docks", "claims"),  # their energy
+        *("armed", "security", "operators", "agreement", "squads"),  # who may start and stop them
+    }
 )
 
 
@@ -128,7 +132,7 @@ def system_of(entry: Plugin) -> System:
     except USER_FAULTS as error:
         raise PluginError(f"cannot be constructed from its options: {where(error)}") from error
     system.name = entry.name or kind.__name__.lower()
-    return cast("System", UserSystem(system, System))
+    return cast("System", UserObject(system, System))
 
 
 def system_type(path: str) -> type[System]:
@@ -141,6 +145,6 @@ def system_type(path: str) -> type[System]:
     module, name, kind = load(path)
     if not (isinstance(kind, type) and issubclass(kind, System)):
         raise missing(module, name) if kind is None else PluginError(f"{path} is not a subclass of System")
-    if taken := sorted({*kind.world_keys} & ORIGINAL_KEYS):
+    if taken := sorted({*kind.world_keys} & PROTECTED_KEYS):
         raise PluginError(f"{path} declares the world-file key {taken[0]}, which is built in: rename it")
     return kind

@@ -45,17 +45,6 @@ def test_the_help_lists_it_beside_those_of_shipped_systems(capsys):
     assert {"heat", "locks", "jobs", "decisions", "%"} <= set(capsys.readouterr().out.split())
 
 
-def test_it_replaces_a_younger_built_in_subcommand(monkeypatch, capsys):
-    def add_heat(subcommands):
-        subcommands.add_parser("heat", help="younger").set_defaults(command=lambda _: 0)
-
-    monkeypatch.setattr("swarm_consensus.cli.program.add_gateway", add_heat)
-    assert main(["heat", "7"]) == 7
-    with pytest.raises(SystemExit):
-        main(["--help"])
-    assert "younger" not in capsys.readouterr().out
-
-
 def test_a_built_in_subcommand_loads_no_users_system(capsys):
     assert main(["check", "swap"]) == 0
     assert "note: system" not in capsys.readouterr().err

@@ -1,4 +1,4 @@
-"""Who drives a robot: the table of sources, what the arbiter tells them, and the adapter of the released hooks."""
+"""Who drives a robot: the table of sources, what the arbiter tells them, and the hooks of a component."""
 
 from __future__ import annotations
 
@@ -137,7 +137,7 @@ def test_a_users_system_that_steers_does_not_overrule_the_trip_whose_goal_it_see
     assert flight.intents.driver is Source.TASK
 
 
-def test_the_released_hooks_become_an_intent(orders, at):
+def test_the_hooks_of_a_component_become_an_intent(orders, at):
     class Errand(SystemComponent):
         is_due = False
 

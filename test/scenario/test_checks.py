@@ -5,7 +5,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from swarm_consensus.motion.behaviours import BEHAVIOURS
+from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
@@ -218,7 +218,7 @@ REFERENCES: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"mission": {"behaviour": "rendezvos"}},
-        f"mission.behaviour is 'rendezvos', must be one of {', '.join(sorted(BEHAVIOURS))}, or package.module:name",
+        f"mission.behaviour is 'rendezvos', must be one of {', '.join(sorted(SHIPPED))}, or package.module:name",
     ),
     (
         {"mission": {"behaviour": "go_to"}},

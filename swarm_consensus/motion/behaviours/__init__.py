@@ -8,7 +8,7 @@ from importlib import import_module
 from pkgutil import iter_modules
 from typing import Any
 
-from swarm_consensus.motion.behaviour import MAKERS, ORIGINAL_BEHAVIOURS, Maker, is_built_in
+from swarm_consensus.motion.behaviour import MAKERS, Maker, is_built_in
 from swarm_consensus.utilities.plugins import offered
 
 _MODULES = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg) - {"loading"}
@@ -16,13 +16,13 @@ _entry_points = cache(offered)
 
 
 class _Shipped(Set[str]):
-    """The names that stand for built-in behaviours. A user's registration or entry point takes a younger one away."""
+    """The names that stand for built-in behaviours. A user's registration or entry point takes a name away."""
 
     _from_iterable = frozenset  # the type of a union or a difference
 
     def __contains__(self, name: Any) -> bool:
-        if name in ORIGINAL_BEHAVIOURS or name not in _MODULES:
-            return name in _MODULES
+        if name not in _MODULES:
+            return False
         is_registered = name in MAKERS and not is_built_in(MAKERS[name])
         return not is_registered and name not in _entry_points("swarm_consensus.behaviours")
 
@@ -50,12 +50,3 @@ def load_solvers() -> None:
     """Import the parts of SciPy that `coverage` calls in its ticks. Its module must not, since `check` imports it."""
     import_module("scipy.optimize")
     import_module("scipy.spatial")
-
-
-def __getattr__(name: str) -> Any:
-    """Provide ``BEHAVIOURS``: the live registry of built-in and user behaviours, by name."""
-    if name != "BEHAVIOURS":
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    for each in SHIPPED:
-        shipped(each)
-    return MAKERS

@@ -20,7 +20,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.failures import INTERNAL_ERROR, InternalErrors, described
 from swarm_consensus.robot.intents import Intent, MotionSource, Source, row_of
 from swarm_consensus.robot.plugins.component import Priority, Subscriber, Switch, SystemComponent
-from swarm_consensus.robot.plugins.released_hooks import ReleasedHooks, overrides
+from swarm_consensus.robot.plugins.hook_source import HookSource, overrides
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.constraints import Constraints
@@ -62,7 +62,7 @@ class SystemSource:
 def _source_of(part: Any) -> MotionSource | None:
     if hasattr(part, "intent"):
         return cast(MotionSource, part)
-    return ReleasedHooks(part) if overrides(part, "prefer") or overrides(part, "goal") else None
+    return HookSource(part) if overrides(part, "prefer") or overrides(part, "goal") else None
 
 
 class Components:

@@ -20,9 +20,9 @@ from swarm_consensus.network.decoded_frame import RESERVED
 from swarm_consensus.network.frame import LinkClaims, Message, Note, Sightings, Trails, message_in, packed
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.plugins.component import Override, SystemComponent, VelocityConstraint
-from swarm_consensus.robot.plugins.hooks import Hooks
 from swarm_consensus.robot.plugins.read_only import ReadOnly, context_for_user
 from swarm_consensus.robot.plugins.robot_context import RobotContext
+from swarm_consensus.robot.plugins.user_object import UserObject
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.filter import Closed
 from swarm_consensus.safety.limits import Limit
@@ -128,7 +128,7 @@ class GuardedComponent(SystemComponent):
 
     def __init__(self, name: str, inner: SystemComponent) -> None:
         self._name = name
-        self._inner = Hooks(inner, SystemComponent)
+        self._inner = UserObject(inner, SystemComponent)
         self._fault = ""
         self._closed: Sequence[Closed] = ()
         self._constraints: Sequence[VelocityConstraint] = ()

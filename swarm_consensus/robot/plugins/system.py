@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.plugins.hooks import Hooks
+from swarm_consensus.robot.plugins.user_object import UserObject
 from swarm_consensus.utilities.plugins import guarded
 
 if TYPE_CHECKING:  # reading a world file must not load the robot
@@ -71,7 +71,7 @@ class System:
     world_keys
         Top-level keys that the system adds to the world file, each with its type (msgspec structs, lists, numbers).
         They are validated like the built-in keys and passed to the constructor by name. A shipped system finds
-        them as attributes of the `Scenario` instead. A key wins over a built-in one that is younger than release 0.3.0.
+        them as attributes of the `Scenario` instead. A key wins over a built-in one, unless that is protected.
     plots_every_tick
         Whether `pictures` needs the whole series of a long run. If not, it gets evenly spaced samples.
     """
@@ -116,15 +116,15 @@ class System:
         return ()
 
     def uses_log(self) -> bool:
-        """Return whether a shipped system has a state machine in the replicated log, so that computers run it too."""
-        return False
+        """Return whether it has a state machine in the log, so that computers run it too. Shipped systems only."""
+        return isinstance(self, UserObject)  # any system of a user may register one
 
     def component(self, robot: RobotContext) -> SystemComponent | None:
         """Return the component that runs on one robot, or None. By default it runs what `part` returns."""
         from swarm_consensus.robot.plugins.guarded_component import PartAdapter  # noqa: PLC0415 - see the imports above
 
         part = None if robot.config.is_computer else self.part(robot.config)
-        return None if part is None else PartAdapter(self.name, Hooks(part, RobotPart), robot)
+        return None if part is None else PartAdapter(self.name, UserObject(part, RobotPart), robot)
 
     def part(self, config: AgentConfig) -> RobotPart | None:
         """Return a `RobotPart` for one robot, or None. Override this or `component`."""
@@ -165,23 +165,26 @@ class System:
     # Only shipped systems are asked the next five: their callers do not load users' code.
 
     def check_sizes(self, scenario: Any) -> Iterable[str]:
-        """Return the lists that exceed a limit. This check comes first and only counts; no other reads such a list."""
+        """Return the lists that exceed a limit. Shipped systems only.
+
+        This check comes first and only counts; no other check reads such a list.
+        """
         return ()
 
     def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
-        """Return the system's reports among the keys and values of a status message."""
+        """Return the system's reports among the keys and values of a status message. Shipped systems only."""
         return ()
 
     def log_layout(self, scenario: Any) -> Any:
-        """Return a `LogLayout` if the system divides the robots among several logs, or None."""
+        """Return a `LogLayout` if the system divides the robots among several logs, or None. Shipped systems only."""
         return None
 
     def describe_entry(self, machine: str, data: bytes) -> str:
-        """Describe a command for a state machine, for ``swarm log``; '' if it does not concern the system."""
+        """Describe a command for a state machine, for ``swarm log``; '' if it is not its own. Shipped systems only."""
         return ""
 
     def order_data(self, scenario: Any, command: Any) -> bytes:
-        """Return the data of a scripted order that the operators delegate to this system."""
+        """Return the data of a scripted order that the operators delegate to this system. Shipped systems only."""
         return b""
 
     # The robot, the simulator and the verdict call the three methods below. They guard the ones above against failures.
@@ -196,28 +199,10 @@ class System:
         """Return the system's devices in a simulated world."""
         label = f"the device of system {self.name}"
         device = guarded(label, self.device)(site)
-        return () if device is None else [Hooks(device, label=label)]
+        return () if device is None else [UserObject(device, label=label)]
 
     def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
         """Return the system's evaluators. They may report events through ``tell(time_s, text)``."""
         label = f"the evaluator of system {self.name}"
         judge = guarded(label, self.judge)(scenario, tuple([robot.name for robot in robots]))
-        return () if judge is None else [Hooks(judge, label=label)]
-
-
-class UserSystem(Hooks):
-    """Stands for a user's `System`. One that overrides `devices` or `judges` returns them without their `Hooks`."""
-
-    def uses_log(self) -> bool:
-        """Any of them may."""
-        return True
-
-    def devices(self, site: Any) -> Iterable[Any]:
-        return _with_hooks(self.__getattr__("devices")(site))
-
-    def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
-        return _with_hooks(self.__getattr__("judges")(scenario, robots, tell))
-
-
-def _with_hooks(parts: Iterable[Any]) -> list[Any]:
-    return [each if isinstance(each, Hooks) else Hooks(each) for each in parts]
+        return () if judge is None else [UserObject(judge, label=label)]

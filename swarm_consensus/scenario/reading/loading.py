@@ -31,7 +31,7 @@ from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
 from swarm_consensus.scenario.syntax.text import line_of, read, write
-from swarm_consensus.scenario.systems import ORIGINAL_KEYS, system_type
+from swarm_consensus.scenario.systems import PROTECTED_KEYS, system_type
 from swarm_consensus.scenario.terrain import terrain_of, with_bases
 from swarm_consensus.utilities.plugins import PluginError, use_copies
 
@@ -66,8 +66,9 @@ def _take_built_in_keys(content: Any) -> list[str]:
     """Remove the prefix `BUILT_IN` from the keys that are left after `take_system_keys`. Return the problems."""
     found = []
     for key in Scenario.__struct_fields__ if isinstance(content, dict) else ():
-        if key not in ORIGINAL_KEYS and BUILT_IN + key in content:
-            found += [f"{BUILT_IN}{key} is given, and so is {key}; remove one of them"] * (key in content)
+        if key not in PROTECTED_KEYS and BUILT_IN + key in content:
+            if key in content:
+                found.append(f"{BUILT_IN}{key} is given, and so is {key}; remove one of them")
             content[key] = content.pop(BUILT_IN + key)
     return found
 
@@ -75,7 +76,7 @@ def _take_built_in_keys(content: Any) -> list[str]:
 def with_built_in_keys(content: dict[str, Any]) -> dict[str, Any]:
     """Return the plain values of a `Scenario` with the prefix `BUILT_IN` before the keys that a system would take."""
     taken = {key for entry in content.get("systems", ()) for key in _declared_keys(entry)}
-    return {BUILT_IN * (key in taken) + key: value for key, value in content.items()}
+    return {BUILT_IN + key if key in taken else key: value for key, value in content.items()}
 
 
 def _declared_keys(entry: Any) -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from importlib import import_module, reload
 from importlib.metadata import EntryPoint
 from pathlib import Path
 from types import SimpleNamespace
@@ -12,8 +13,8 @@ import numpy as np
 import pytest
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
-from swarm_consensus.motion.behaviours import BEHAVIOURS, SHIPPED, loading
+from swarm_consensus.motion.behaviour import MAKERS, PreferredVelocity, Situation, law
+from swarm_consensus.motion.behaviours import SHIPPED, loading
 from swarm_consensus.motion.behaviours.loading import asked, checked, made, maker_of, topic_of
 from swarm_consensus.network.decoded_frame import WORDS
 from swarm_consensus.run.sweep import judged_run
@@ -69,10 +70,9 @@ def module(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.Fixt
     name = f"laws_{abs(hash(request.node.name))}"
     (tmp_path / f"{name}.py").write_text(MODULE.replace("another_name", name[:12]))
     monkeypatch.syspath_prepend(str(tmp_path))
-    monkeypatch.setattr("swarm_consensus.motion.behaviour.MAKERS", BEHAVIOURS)
     yield name
-    for each in set(BEHAVIOURS) - SHIPPED:
-        del BEHAVIOURS[each]
+    for each in set(MAKERS) - SHIPPED:
+        del MAKERS[each]
 
 
 @pytest.mark.parametrize("name", ["plain", "registered", "Made"])
@@ -84,7 +84,7 @@ def test_behaviour_loads_from_any_module(module: str, name: str) -> None:
 
 
 def test_behaviour_is_found_by_its_registered_name(module: str) -> None:
-    assert maker_of(f"{module}:{module[:12]}") is BEHAVIOURS[module[:12]]
+    assert maker_of(f"{module}:{module[:12]}") is MAKERS[module[:12]]
 
 
 def test_behaviour_is_found_by_entry_point(module: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -95,7 +95,7 @@ def test_behaviour_is_found_by_entry_point(module: str, monkeypatch: pytest.Monk
         maker_of("gathr")
 
 
-def test_late_registration_works_and_built_in_names_are_reserved() -> None:
+def test_late_registration_works() -> None:
     @law("latecomer")
     def latecomer(situation: Situation) -> PreferredVelocity:
         return PreferredVelocity(0.0 * situation.position, arrived=True)
@@ -103,9 +103,27 @@ def test_late_registration_works_and_built_in_names_are_reserved() -> None:
     try:
         assert not check(parse(WORLD.format("latecomer"), ""))
     finally:
-        del BEHAVIOURS["latecomer"]
-    with pytest.raises(ValueError, match="registered already, by swarm_consensus"):
-        law("rendezvous")(latecomer)
+        del MAKERS["latecomer"]
+
+
+def north(situation: Situation) -> str:
+    return "north"
+
+
+@pytest.mark.source
+@pytest.mark.parametrize("way", ["after ours", "before ours", "entry point"])
+def test_users_behaviour_replaces_a_built_in_one_and_is_validated(monkeypatch: pytest.MonkeyPatch, way: str) -> None:
+    ours = import_module("swarm_consensus.motion.behaviours.follow")
+    monkeypatch.setitem(MAKERS, "follow", MAKERS["follow"])  # restores it afterwards
+    if way == "entry point":
+        for name in ("_entry_points", "loading.offered"):
+            monkeypatch.setattr(f"swarm_consensus.motion.behaviours.{name}", lambda _: {"follow": f"{__name__}:north"})
+    else:
+        law("follow")(north)
+    if way == "before ours":
+        reload(ours)
+    verdict = judged_run(parse(WORLD.format("follow"), ""), 0)  # ours would need a leader
+    assert "returned str, expected PreferredVelocity" in verdict.notes[0]
 
 
 @pytest.mark.parametrize(

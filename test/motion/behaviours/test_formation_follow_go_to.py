@@ -11,8 +11,8 @@ from msgspec import Raw
 from msgspec.structs import replace
 from situations import brief
 
-from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, Task, law, registered
-from swarm_consensus.motion.behaviours import BEHAVIOURS
+from swarm_consensus.motion.behaviour import MAKERS, Briefing, PreferredVelocity, Situation, Task, law
+from swarm_consensus.motion.behaviours import shipped
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 
 FENCE = np.array([[-20.0, -20.0], [20.0, -20.0], [20.0, 20.0], [-20.0, 20.0]])
@@ -69,7 +69,7 @@ def test_preferred_velocity_is_valid_for_degenerate_positions(
     name: str, goal: list[float] | None, others: list[list[float]], index: int
 ) -> None:
     count = max(len(others) + 1, 2)
-    act = BEHAVIOURS[name](briefing(name, min(index, count - 1), count))
+    act = shipped(name)(briefing(name, min(index, count - 1), count))
     for _ in range(3):
         assert sound(act(situation(others, goal, index=index if others else 0)))
 
@@ -79,7 +79,7 @@ def test_preferred_velocity_is_valid_for_degenerate_positions(
 @given(seed=st.integers(0, 2**32 - 1), dims=st.sampled_from([2, 3]), name=st.sampled_from(NAMES), told=st.booleans())
 def test_preferred_velocity_is_within_the_speed_limit(seed: int, dims: int, name: str, told: bool) -> None:
     rng = np.random.default_rng(seed)
-    act = BEHAVIOURS[name](briefing(name, index=1, dims=dims))
+    act = shipped(name)(briefing(name, index=1, dims=dims))
     for _ in range(3):
         others = rng.uniform(-3, 3, (3, dims))
         goal = rng.uniform(-3, 3, dims).tolist() if told else None
@@ -103,7 +103,7 @@ def test_preferred_velocity_is_within_the_speed_limit(seed: int, dims: int, name
 def drive(places: np.ndarray, goal: list[float] | None, ticks: int = 600) -> tuple[np.ndarray, list[PreferredVelocity]]:
     """Point robots with perfect radio and no filter."""
     count = len(places)
-    acts = [BEHAVIOURS["formation"](briefing("formation", index, count)) for index in range(count)]
+    acts = [shipped("formation")(briefing("formation", index, count)) for index in range(count)]
     wishes: list[PreferredVelocity] = []
     notes: tuple[tuple[int, Raw], ...] = ()
     for tick in range(ticks):
@@ -139,7 +139,7 @@ def test_without_a_goal_it_forms_in_its_middle_and_does_not_drift() -> None:
 
 
 def test_converged_auction_is_sent_rarely() -> None:
-    act = BEHAVIOURS["formation"](briefing("formation", 0, 1))
+    act = shipped("formation")(briefing("formation", 0, 1))
     notes = [act(situation([], [5.0, 0.0], tick=tick)).note for tick in range(100)]
     assert sum(note is not None for note in notes[:20]) >= 19
     assert sum(note is not None for note in notes[40:]) == 3  # 60 ticks, once in 20
@@ -148,7 +148,7 @@ def test_converged_auction_is_sent_rarely() -> None:
 def test_a_slot_hidden_from_where_the_centre_is_in_sight_is_reached_round_the_wall() -> None:
     wall = shapely.box(1.0, 1.0, 3.0, 1.6)  # between the robot and the slot (2, 2), not between it and the centre
     told = briefing("formation", 0, 1, walls=wall)
-    act = BEHAVIOURS["formation"](replace(told, task=Task("formation", slots=np.array([[2.0, 2.4, 0.0]]))))
+    act = shipped("formation")(replace(told, task=Task("formation", slots=np.array([[2.0, 2.4, 0.0]]))))
     position = np.array([2.0, 0.2])
     for tick in range(400):
         preferred = act(situation([], [0.0, 0.0], tuple(position), tick=tick))
@@ -161,7 +161,7 @@ def test_a_slot_hidden_from_where_the_centre_is_in_sight_is_reached_round_the_wa
 
 
 def test_the_others_head_for_the_leader_and_the_leader_for_the_goal() -> None:
-    leader, follower = (BEHAVIOURS["follow"](briefing("follow", index)) for index in (0, 1))
+    leader, follower = (shipped("follow")(briefing("follow", index)) for index in (0, 1))
     assert leader(situation([[-3.0, 0.0]], [5.0, 0.0])).velocity == pytest.approx([0.6, 0.0])
     preferred = follower(situation([[0.0, 4.0]], index=1))
     assert preferred.velocity == pytest.approx([0.0, 0.6])
@@ -169,20 +169,20 @@ def test_the_others_head_for_the_leader_and_the_leader_for_the_goal() -> None:
 
 
 def test_followers_stop_without_the_leader() -> None:
-    preferred = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[3.0, 0.0], [0.0, 3.0]], index=0))
+    preferred = shipped("follow")(briefing("follow", 1))(situation([[3.0, 0.0], [0.0, 3.0]], index=0))
     assert preferred.velocity == pytest.approx([0.0, 0.0])
     assert preferred.arrived
 
 
 def test_followers_near_the_leader_arrive_and_keep_their_distance() -> None:
-    preferred = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[0.9, 0.0]], index=1))
+    preferred = shipped("follow")(briefing("follow", 1))(situation([[0.9, 0.0]], index=1))
     assert preferred.arrived
     assert preferred.velocity[0] < 0.0
 
 
 def test_rover_arrives_beside_a_leader_that_flies_high_above_it() -> None:
     below = situation([[0.9, 0.0]], index=1, distance=np.array([5.0]))
-    preferred = BEHAVIOURS["follow"](briefing("follow", 1))(below)
+    preferred = shipped("follow")(briefing("follow", 1))(below)
     assert preferred.arrived
     assert not preferred.pushing
 
@@ -194,7 +194,7 @@ def test_hidden_leader_triggers_replanning_every_four_metres(monkeypatch: pytest
     asked: list[int] = []
     computed = told.guidance._computed
     monkeypatch.setattr(told.guidance, "_computed", lambda cell: asked.append(cell) or computed(cell))
-    act = BEHAVIOURS["follow"](told)
+    act = shipped("follow")(told)
     for step in range(100):  # the leader goes 10 m behind the wall
         assert sound(act(situation([[4.0, -5.0 + 0.1 * step]], index=1)))
     assert len(asked) == 3  # at 0, 4 and 8 m
@@ -204,13 +204,13 @@ def test_hidden_leader_triggers_replanning_every_four_metres(monkeypatch: pytest
 
 
 def test_without_a_goal_and_without_links_a_robot_stays() -> None:
-    preferred = BEHAVIOURS["go_to"](briefing("go_to"))(situation([[3.0, 0.0]], linked=np.array([False])))
+    preferred = shipped("go_to")(briefing("go_to"))(situation([[3.0, 0.0]], linked=np.array([False])))
     assert preferred.velocity == pytest.approx([0.0, 0.0])
     assert preferred.arrived
 
 
-def test_duplicate_behaviour_name_is_refused() -> None:
-    first = registered()["rendezvous"]
-    with pytest.raises(ValueError, match=r"'rendezvous' is registered already, by .*\.rendezvous"):
-        law("rendezvous")(lambda situation: PreferredVelocity(situation.velocity, arrived=True))
-    assert registered()["rendezvous"] is first
+def test_duplicate_behaviour_name_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(MAKERS, "taken", print)  # stands for a factory of another module
+    with pytest.raises(ValueError, match="'taken' is registered already, by builtins"):
+        law("taken")(lambda situation: PreferredVelocity(situation.velocity, arrived=True))
+    assert MAKERS["taken"] is print

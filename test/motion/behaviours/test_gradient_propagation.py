@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from situations import SQUARE, brief, seen
 
 from swarm_consensus.motion.behaviour import Law, PreferredVelocity, Situation, Task
-from swarm_consensus.motion.behaviours import BEHAVIOURS
+from swarm_consensus.motion.behaviours import shipped
 from swarm_consensus.motion.behaviours.go_to import Links
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.robot.guidance.yield_requests import YieldRequests
@@ -29,7 +29,7 @@ COUNT = 5
 def robot(walls: shapely.Geometry | None = None) -> Law:
     """Return the behaviour of one of five robots in a 10 m square, with links of up to 6 m."""
     guidance = ShortestPaths(shapely.Polygon() if walls is None else walls, SQUARE, 0.3)
-    return BEHAVIOURS["go_to"](replace(brief(Task("go_to"), count=COUNT), guidance=guidance, way=guidance.waypoint))
+    return shipped("go_to")(replace(brief(Task("go_to"), count=COUNT), guidance=guidance, way=guidance.waypoint))
 
 
 def said(links: int) -> Raw:

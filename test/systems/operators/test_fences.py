@@ -197,11 +197,11 @@ def test_geofence_constraint_starts_once_the_robot_is_inside() -> None:
 
 def test_what_behaviours_say_goes_by_a_topic_that_a_frame_takes_with_any_fence() -> None:
     from swarm_consensus.motion.behaviour import Task
-    from swarm_consensus.motion.behaviours import BEHAVIOURS
+    from swarm_consensus.motion.behaviours import SHIPPED
     from swarm_consensus.robot.agent import Agent
 
     agent = Agent(CONFIG)
-    for name in BEHAVIOURS:
+    for name in SHIPPED:
         agent.parts.orders.change(Task(name, leader=1, base=1, slots=np.zeros((3, 3)), spread=1.0), None)
         agent.parts.geofence.order(Area(2**40 + 999, SQUARE))
         agent.parts.guidance.mission.reconfigure()

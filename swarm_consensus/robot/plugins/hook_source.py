@@ -1,4 +1,4 @@
-"""Turns the released hooks `prefer`, `aim`, `route` and `goal` of a user's component into an `Intent`."""
+"""Turns the hooks `prefer`, `aim`, `route` and `goal` of a user's component into an `Intent`."""
 
 from __future__ import annotations
 
@@ -11,14 +11,17 @@ def overrides(component: SystemComponent, hook: str) -> bool:
     return getattr(getattr(component, hook), "__func__", None) is not getattr(SystemComponent, hook)
 
 
-class ReleasedHooks:
-    """Such a component states nothing in advance: its `prefer` returns None in the ticks in which it does not drive."""
+class HookSource:
+    """The source of motion of a component that has these hooks.
+
+    Such a component states nothing in advance: its `prefer` returns None in the ticks in which it does not drive.
+    """
 
     source = Source.USER_SYSTEM
 
     def __init__(self, component: SystemComponent) -> None:
         self._component = component
-        self._has_aim = overrides(component, "aim")  # which has always ranked like a dock in traffic
+        self._has_aim = overrides(component, "aim")  # such a trip ranks like one to a dock in traffic
 
     def intent(self) -> Intent:
         component = self._component
