@@ -452,8 +452,3 @@ def law(name: str) -> Callable[[Law], Law]:
         return function
 
     return register
-
-
-def registered() -> dict[str, Maker]:
-    """Return the behaviours registered so far, by name."""
-    return dict(MAKERS)

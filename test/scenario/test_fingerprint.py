@@ -18,6 +18,13 @@ from swarm_consensus.scenario.fingerprint import BY_KEY, SCANNER_UNCOMPARED, fin
 from swarm_consensus.scenario.placement import as_placed, place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
+from swarm_consensus.systems.charging.schema import Claims, Dock
+from swarm_consensus.systems.choices.schema import Choice
+from swarm_consensus.systems.decisions.schema import DecisionSpec
+from swarm_consensus.systems.estimates.schema import Quantity
+from swarm_consensus.systems.operators.schema import Operator
+from swarm_consensus.systems.shared_log.schema import Agreement, Job, Permits, When
+from swarm_consensus.systems.squads.schema import Squads
 
 COUNTED: dict[type, str] = {
     Scenario: "bounds_m radio robots altitude_m origin obstacles parking_m places people vehicles armed quantities "
@@ -30,19 +37,18 @@ COUNTED: dict[type, str] = {
     schema.Origin: "latitude_deg longitude_deg altitude_m",
     schema.People: "walking_speed_m_s contact_speed_m_s",
     schema.Obstacle: "polygon_m height_m base_m fly_over keep_out",
-    schema.Agreement: "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks "
-    "computers",
-    schema.Job: "name every_s schedule when missed expires_s",
-    schema.When: "quantity above quiet_s",
-    schema.Permits: "per count lease_s renew_s delay_s",
-    schema.Claims: "lease_s renew_s delay_s clock_drift",
-    schema.Squads: "size barrier_s wait_s",
-    schema.Dock: "name position_m reach_m places place",
+    Agreement: "voters election_s heartbeat_s delay_s clock_drift message_bytes jobs replace_s permits locks computers",
+    Job: "name every_s schedule when missed expires_s",
+    When: "quantity above quiet_s",
+    Permits: "per count lease_s renew_s delay_s",
+    Claims: "lease_s renew_s delay_s clock_drift",
+    Squads: "size barrier_s wait_s",
+    Dock: "name position_m reach_m places place",
     schema.NamedPlace: "name at_m heading_rad within_m within_rad approach_m controller parking backwards",
-    schema.Operator: "name role",
-    schema.DecisionSpec: "name about members liars patience_s",
-    schema.Quantity: "name source law liars among proportional_1_s integral_1_s2 leak_1_s",
-    schema.Choice: "name kind fairness limits_m_s bump_m ridge every_m limit_w charger_m reach_m saturation_1_w "
+    Operator: "name role",
+    DecisionSpec: "name about members liars patience_s",
+    Quantity: "name source law liars among proportional_1_s integral_1_s2 leak_1_s",
+    Choice: "name kind fairness limits_m_s bump_m ridge every_m limit_w charger_m reach_m saturation_1_w "
     "ramp_w_s loan_s",
     ScannerModel: "range field_of_view beams rate min_range position heading mask error thinnest wide_beams timeout "
     "memory",
@@ -88,9 +94,9 @@ def test_every_key_is_classified(kind):
     assert sorted(keys) == sorted(listed), "list a new key in COUNTED, or in `uncompared` if robots may differ in it"
 
 
-@pytest.mark.parametrize("section", ["origin", "people", "agreement", "claims", "squads"])
-def test_a_robot_without_a_section_knows_the_names_of_its_keys(section):
-    assert BY_KEY[section] == COUNTED[getattr(schema, section.title())]
+@pytest.mark.parametrize("kind", [schema.Origin, schema.People, Agreement, Claims, Squads])
+def test_a_robot_without_a_section_knows_the_names_of_its_keys(kind):
+    assert BY_KEY[kind.__name__.lower()] == COUNTED[kind]
 
 
 def test_every_key_of_a_robot_is_classified():
