@@ -78,7 +78,8 @@ def _debrief(args: argparse.Namespace) -> None:
     console = terminal()
     sessions, skipped = read_sessions(*args.paths)
     notes = [f"Skipped {why}" for why in skipped[:_MOST_SKIPPED]]
-    notes += [f"Skipped {len(skipped) - _MOST_SKIPPED} more files."] * (len(skipped) > _MOST_SKIPPED)
+    if len(skipped) > _MOST_SKIPPED:
+        notes.append(f"Skipped {len(skipped) - _MOST_SKIPPED} more files.")
     sorties = find_sorties(sessions)
     chosen = select(sorties, args.sortie, args.begin, args.end)
     if args.list or len(sorties) > 1:
@@ -100,7 +101,9 @@ def _table(sorties: Sequence[RecordedSortie], chosen: RecordedSortie) -> Table:
 
     table = Table("sortie", "start", "duration", "fingerprint", "records of", "")
     for number, each in enumerate(sorties, 1):
-        remarks = ["no motion"] * (not each.has_motion) + ["selected"] * (each is chosen)
+        remarks = [] if each.has_motion else ["no motion"]
+        if each is chosen:
+            remarks.append("selected")
         fingerprint = each.records[0].session.header.fingerprint[:8]
         robots = ", ".join(each.robots)
         table.add_row(str(number), each.start, f"{each.duration:.0f} s", fingerprint, robots, ", ".join(remarks))

@@ -76,7 +76,8 @@ class Census:
         """
         known = self._known
         known[self.own] = tick, tuple(value.tolist())
-        oldest = tick - silence - 2 * len(known) * -(-len(known) // most)
+        cycle = math.ceil(len(known) / most)  # ticks in which every known input is sent once
+        oldest = tick - silence - 2 * len(known) * cycle
         for robot in [robot for robot, (at, _) in known.items() if at < oldest]:
             del known[robot]
         outgoing = []

@@ -43,7 +43,7 @@ class Manifest(msgspec.Struct, array_like=True, frozen=True):
     @property
     def chunks(self) -> int:
         """Number of chunks."""
-        return -(-self.size // self.chunk)
+        return (self.size + self.chunk - 1) // self.chunk
 
     def length(self, index: int) -> int:
         """Return the size of a chunk in bytes."""

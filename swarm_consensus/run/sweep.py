@@ -146,7 +146,9 @@ class Tally:
         for key, (heading, form) in (_MEANS | {name: (name, "{:.4g}") for name in own_metrics}).items():
             if key in self._sums:
                 total, count = self._sums[key]
-                found[heading] = form.format(total / count) + (f" ({count} of {self.count})" * (count < self.count))
+                found[heading] = form.format(total / count)
+                if count < self.count:
+                    found[heading] += f" ({count} of {self.count})"
             elif key in own_metrics:
                 found[heading] = "no value"
         return found

@@ -69,4 +69,5 @@ def _row(verdict: Verdict) -> dict[str, Any]:
 def _cell(value: Any) -> Any:
     if value is None or isinstance(value, int | float):
         return value
-    return "'" * bool(_FORMULA.match(as_text(value))) + as_text(value)
+    text = as_text(value)
+    return f"'{text}" if _FORMULA.match(text) else text

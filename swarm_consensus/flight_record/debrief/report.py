@@ -270,7 +270,7 @@ def _world(sortie: RecordedSortie, plugins: Collection[str]) -> tuple[Scenario, 
     worlds = [(each, each.scenario(plugins)) for each in by_text.values()]
     session, scenario = max(reversed(worlds), key=lambda pair: len(place(pair[1], np.random.default_rng(0))))
     differ = any(_settings(text) != _settings(session.header.world) for text in by_text if text != session.header.world)
-    remarks = [f"The robots' world files differ; this report uses that of {session.header.robot}."] * differ
+    remarks = [f"The robots' world files differ; this report uses that of {session.header.robot}."] if differ else []
     try:
         return session.scenario(plugins, judged=True), remarks
     except InputError as error:  # robots do not read that section
@@ -378,8 +378,9 @@ class _Debrief:
             if len(omitted) == len(monitor.names):
                 yield Expectation(each.name, each.bound, "unknown", False, "no position is known", measured=False)
                 continue
-            limits = [f"without {', '.join(omitted)}"] * bool(omitted)
-            limits += [f"at times without {', '.join(partly)}"] * bool(partly and each.name in _THROUGHOUT)
+            limits = [f"without {', '.join(omitted)}"] if omitted else []
+            if partly and each.name in _THROUGHOUT:
+                limits.append(f"at times without {', '.join(partly)}")
             yield structs.replace(each, detail="; ".join(filter(None, (each.detail, *limits))))
         covered = {
             "any_slots",

@@ -49,7 +49,8 @@ class EndingJudge(Judge):
             self._held.add(report.number)
         if report.action_error not in ("", before.action_error):
             self._tell(time, text := f"{name}: {report.action_error}")
-            self._errors += [text] * (len(self._errors) < _LISTED and text not in self._errors)
+            if len(self._errors) < _LISTED and text not in self._errors:
+                self._errors.append(text)
         if report.alarm not in ("", before.alarm):
             self._tell(time, f"{name}: {report.alarm}")
         for carrier, text in zip(report.stranded_on, report.stranded, strict=False):
@@ -63,7 +64,8 @@ class EndingJudge(Judge):
                 self._endings[outcome.ending] += 1
                 self._tell(time, text := _told(outcome))
                 is_failure = outcome.ending == "failed" or outcome.has_gaps
-                self._failures += [text] * (is_failure and len(self._failures) < _LISTED)
+                if is_failure and len(self._failures) < _LISTED:
+                    self._failures.append(text)
             self._seen.add(outcome.number)
 
     def metrics(self) -> dict[str, Any]:
@@ -76,6 +78,7 @@ class EndingJudge(Judge):
 
 def _told(outcome: TaskOutcome) -> str:
     ending = "has failed" if outcome.ending == "failed" else f"is {outcome.ending}"
-    by = f" by {outcome.robot}" * (outcome.ending == "done" and bool(outcome.robot))
+    by = f" by {outcome.robot}" if outcome.ending == "done" and outcome.robot else ""
+    why = f": {outcome.why}" if outcome.why else ""
     place = "" if outcome.place is None else f" {at(outcome.place)}"
-    return f"task {outcome.name} {ending}{by}{': ' * bool(outcome.why)}{outcome.why}{place}"
+    return f"task {outcome.name} {ending}{by}{why}{place}"

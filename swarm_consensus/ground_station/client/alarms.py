@@ -78,7 +78,7 @@ class FleetConcerns:
         reports = {name: each for name, status in heard.items() for each in status.reports_of(TaskStatus)}
         for each in reports.values():
             for text, robot in zip_longest(each.stranded, each.stranded_on[: len(each.stranded)], fillvalue=""):
-                yield Concern("", "stranded", "error", text, subject=robot, affects=(robot,) * bool(robot))
+                yield Concern("", "stranded", "error", text, subject=robot, affects=(robot,) if robot else ())
         is_busy = any(self._standstills.is_busy(name, now) for name in self.last if name not in self.gone)
         if not is_busy and (count := min([each.open for each in reports.values()], default=0)) > 0:
             text = f"no robot takes any of the open tasks ({count}); check for halts, suspensions and closed zones"
@@ -194,6 +194,6 @@ class AlarmWatch:
 
 
 def _alarm(concern: Concern, since: float) -> Alarm:
-    robots = (concern.robot,) * bool(concern.robot) + concern.affects
+    robots = (concern.robot, *concern.affects) if concern.robot else concern.affects
     zone = concern.subject if concern.kind in ("door_shut", "too_fast", "lost_holder") else ""
     return Alarm(concern.kind, concern.level, concern.text, robots, zone, since)

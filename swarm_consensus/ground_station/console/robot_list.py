@@ -164,7 +164,8 @@ def _task_activities(work: TaskStatus | None) -> Iterator[str]:
     if work.out_of_service:
         yield f"takes no tasks: {work.out_of_service}"
     if work.task is not None:
-        yield f"{work.task.name}: {work.activity}{', loaded' * work.is_loaded}"
+        load = ", loaded" if work.is_loaded else ""
+        yield f"{work.task.name}: {work.activity}{load}"
     elif work.load:
         yield f"has the load of {work.load}"
 

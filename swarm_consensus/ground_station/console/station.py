@@ -339,7 +339,9 @@ class ConsoleStation:
         try:
             if self.tasks is not None and len(words) == 2 and words[0] in DELEGATED:
                 name, body = self.tasks.order(words[0], words[1], to)
-                text = f"{words[0]} {name}{' for ' * bool(to)}{', '.join(to)}"
+                text = f"{words[0]} {name}"
+                if to:
+                    text += f" for {', '.join(to)}"
             elif self.operator:
                 scope = () if words and words[0] in (RELEASE, CLOSE, REOPEN) else ("for", ", ".join(to) or "all robots")
                 body, text = self._client.parse(words, to), " ".join([*words, *scope])

@@ -91,7 +91,8 @@ def _appended(text: str, section: str, item: str) -> str:
         while isinstance(last, yaml.CollectionNode) and not last.flow_style:  # a block ends where the next one begins
             last = _last(last)
         first = lines[node.start_mark.line]
-        indent, dash = len(first) - len(first.lstrip()), "- " * isinstance(node, yaml.SequenceNode)
+        indent = len(first) - len(first.lstrip())
+        dash = "- " if isinstance(node, yaml.SequenceNode) else ""
         lines.insert(last.end_mark.line + 1, f"{' ' * indent}{dash}{item}\n")
     return "".join(lines)
 

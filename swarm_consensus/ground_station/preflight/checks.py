@@ -233,7 +233,7 @@ def _clock(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if measured.gnss_time is not None and measured.gnss_time.problem:
         yield Problem("clock", measured.gnss_time.problem, red=False)
     elif measured.synchronised is False:
-        gnss = ", or give the driver a time_socket for GNSS time" * (measured.gnss_time is not None)
+        gnss = "" if measured.gnss_time is None else ", or give the driver a time_socket for GNSS time"
         yield Problem("clock", f"clock is not synchronised: check 'timedatectl'{gnss}", red=False)
 
 

@@ -258,7 +258,8 @@ def load_agent(params: RobotParameters, scenario: Scenario | None = None, make: 
     config = configs[names.index(params.robot)]
     if params.seal != "simulated":  # the world file counts for more than the additions that the robot has stored
         config = replace(config, roster=configs[-1].roster, additions=configs[-1].additions)
-    check_navigation(params.navigation, [params.robot] * (config.is_computer or config.dims != 2))
+    is_rover = config.dims == 2 and not config.is_computer
+    check_navigation(params.navigation, [] if is_rover else [params.robot])
     named, count = len(scan_frames(params)), len(config.vehicle.scanners)
     if named > count and not config.is_computer:
         raise SwarmError(

@@ -92,7 +92,8 @@ def request_each(
             lines = [said(each) for each in rulings]
             if error is not None:
                 failed.append(title)
-                lines += [f"{title}: {error}"] * all(each.why != str(error) for each in rulings)
+                if all(each.why != str(error) for each in rulings):
+                    lines.append(f"{title}: {error}")
             elif isinstance(result := future.result(), Submitted) and not result.is_new:
                 lines = [f"{title}: submitted before, and {result.task.state}"]
             tell("\n".join(lines) or f"{title}: ordered before")

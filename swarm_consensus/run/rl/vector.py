@@ -296,8 +296,11 @@ def _unmodelled(scenario: Scenario) -> list[str]:
     """Return the keys of a world that the environment does not simulate."""
     keys = _changed(scenario, _MODELLED) + [f"radio.{key}" for key in _changed(scenario.radio, _MODELLED_RADIO)]
     keys += sorted({f"robots.{key}" for robot in scenario.robots for key in _changed(robot, _MODELLED_ROBOT)})
-    keys += ["control.separation"] * (scenario.control.separation != "radio")
-    return keys + ["obstacles that are not known"] * any(not each.known for each in scenario.obstacles)
+    if scenario.control.separation != "radio":
+        keys.append("control.separation")
+    if not all(each.known for each in scenario.obstacles):
+        keys.append("obstacles that are not known")
+    return keys
 
 
 def _changed(section: Struct, modelled: str) -> list[str]:

@@ -143,7 +143,8 @@ class Occupancy:
             # a robot seen without a permit stays in or out; one last seen before that may have moved on
             drift = float(view.rho[robot]) if last_seen <= self._past.get((dock, robot), -1) else 0.0
             if (may_reach := self._may_reach(robot, dock)) is not None:
-                found += [robot] * may_reach
+                if may_reach:
+                    found.append(robot)
             elif robot in unplaced or away[robot] - drift <= self._docks[dock].reach + self._config.roster[robot].reach:
                 found.append(robot)
         return found

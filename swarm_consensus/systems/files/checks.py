@@ -48,7 +48,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
             f"{announcement(bundle, len(names))}: one entry must hold the bundle's signed manifest and its "
             "recipients"
         )
-    chunks = -(-bundle.bytes // bundle.chunk_bytes)
+    chunks = (bundle.bytes + bundle.chunk_bytes - 1) // bundle.chunk_bytes
     hashes = (chunks - 1).bit_length()
     needs = bundle.chunk_bytes + hashes * HASH + AROUND
     if needs > _MAX_CHUNK_MESSAGE:

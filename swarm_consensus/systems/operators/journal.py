@@ -277,7 +277,8 @@ def _truncated(chains: Mapping[Path, Chain]) -> dict[Path, str]:
     for file, lines in by_file.items():
         if longest is not None and (fewer := counts[longest] - counts[file]):
             why = "the robot was disconnected, or the end is missing"
-            found[file] = f"ends {fewer} ruling{'s' * (fewer > 1)} before that of {longest.stem}: {why}"
+            noun = "rulings" if fewer > 1 else "ruling"
+            found[file] = f"ends {fewer} {noun} before that of {longest.stem}: {why}"
         elif counts[file] == len(lines) and (lacking := gaps(log, file.stem, lines)):
             found[file] = f"lacks the ruling of entry {lacking[0]}, which is committed in its log"
     return found

@@ -117,7 +117,8 @@ class ZoneArgs(msgspec.Struct, array_like=True, frozen=True):
 
     def title(self, action: str) -> str:
         """Return the name of the order in its ruling."""
-        return f"{action}{' ' * bool(self.zone)}{self.zone}{' for ' * bool(self.robots)}{', '.join(self.robots)}"
+        title = f"{action} {self.zone}" if self.zone else action
+        return f"{title} for {', '.join(self.robots)}" if self.robots else title
 
 
 class FleetLimits(msgspec.Struct, array_like=True, frozen=True):

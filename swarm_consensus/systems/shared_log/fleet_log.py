@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -161,7 +162,7 @@ class FleetLog(LogNode):
     def _look_for_voters(self, replica: Replica, waited: int) -> None:
         """Exchange offers; find out for whom the log waits, and recover it if an operator has given them up."""
         own, tick, count = self._own, self._tick, len(self._fleet.seats)
-        period = self._settings.election_ticks * -(-count // _CROWD)
+        period = self._settings.election_ticks * math.ceil(count / _CROWD)
         offer = recovery.offer_of(self._named, is_idle=waited >= self._config.lock_lease.lease_ticks)
         self._send_offer(offer, period)
         offers = {robot: each for robot, (each, when) in self._offers.items() if tick - when < _FRESH * period}

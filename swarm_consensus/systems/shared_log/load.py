@@ -35,8 +35,11 @@ def load_notes(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
     needed, available = _IDLE + _ENTRY * total, min(budget, in_frames)
     if not total or needed <= available:
         return
-    repairs = [f"agreement.budget_bytes_s to {needed + 500:.0f}"] * (needed > budget)
-    repairs += [f"control.rate_hz to {needed // _FRAME + 1:.0f}"] * (needed > in_frames)
+    repairs = []
+    if needed > budget:
+        repairs.append(f"agreement.budget_bytes_s to {needed + 500:.0f}")
+    if needed > in_frames:
+        repairs.append(f"control.rate_hz to {needed // _FRAME + 1:.0f}")
     yield (
         f"the log can become the bottleneck: it commits about {max((available - _IDLE) / _ENTRY, 1):.0f} entries a "
         f"second, and the robots may ask for {total:.0f}, most of them for {max(asked, key=asked.__getitem__)}; "

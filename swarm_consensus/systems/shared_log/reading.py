@@ -264,7 +264,8 @@ def _describe_failure(data: bytes, names: Sequence[str]) -> str:
     if (failure := read_failure(data)) is None:
         return ""
     witnesses = ", ".join([name_of(names, robot) for robot in failure.witnesses])
-    return f"{witnesses} cannot apply entry {failure.index}{', so all skip it' * failure.is_decisive}"
+    text = f"{witnesses} cannot apply entry {failure.index}"
+    return f"{text}, so all skip it" if failure.is_decisive else text
 
 
 def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) -> str:

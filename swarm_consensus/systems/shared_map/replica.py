@@ -46,7 +46,7 @@ class Intervals:
     def _set(self, start: int, end: int, parity: int) -> None:
         if start < end:
             low, high = bisect_left(self.bounds, start), bisect_right(self.bounds, end)
-            self.bounds[low:high] = [start] * (low % 2 == parity) + [end] * (high % 2 == parity)
+            self.bounds[low:high] = [bound for bound, index in ((start, low), (end, high)) if index % 2 == parity]
 
 
 @dataclass(slots=True)

@@ -160,7 +160,9 @@ class SiteMachine:
 
     def _adopt(self, adoption: AdoptSite) -> str:
         state, manifest = self.state, adoption.manifest
-        if why := "the site is known" * self.knows(digest_of(manifest)) or self._out_of_turn(manifest):
+        if self.knows(digest_of(manifest)):
+            return "the site is known"
+        if why := self._out_of_turn(manifest):
             return why
         state.adopted = digest_of(manifest)
         state.folders = {}

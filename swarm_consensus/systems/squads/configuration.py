@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Sequence
 from dataclasses import fields, replace
 from functools import lru_cache
@@ -63,7 +64,8 @@ def _group(places: Array, wanted: int) -> list[set[int]]:
     while len(middles) < wanted:  # farthest-point initialisation
         away = np.square(places[:, None] - np.array(middles)).sum(axis=2).min(axis=1)
         middles.append(places[away.argmax()])
-    middle, most = np.array(middles), -(-len(places) // wanted)
+    middle = np.array(middles)
+    most = math.ceil(len(places) / wanted)
     chosen = np.zeros(len(places), dtype=int)
     for _ in range(ROUNDS):
         away = np.square(places[:, None] - middle).sum(axis=2)
@@ -148,6 +150,6 @@ def _near(scenario: Scenario, places: Array, squads: Sequence[Sequence[int]]) ->
     middle = np.array([places[list(squad)].mean(axis=0) for squad in squads])
     docks = np.array([dock.position_m[:2] for dock in scenario.docks], dtype=float)
     away = np.sqrt(((docks[:, None] - middle) ** 2).sum(axis=2))
-    most = -(-len(docks) // len(squads))
+    most = math.ceil(len(docks) / len(squads))
     _, chosen = linear_sum_assignment(np.tile(away, most))
     return [int(place) % len(squads) for place in chosen]

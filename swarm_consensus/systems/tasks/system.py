@@ -88,7 +88,7 @@ class TasksSystem(System):
 
     def summary(self, scenario: Scenario) -> Iterator[str]:
         if count := len(scenario.tasks):
-            yield f"{count} task{'s' * (count > 1)}"
+            yield f"{count} tasks" if count > 1 else f"{count} task"
 
     def pictures(self, scenario: Scenario, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
         from swarm_consensus.systems.tasks.evaluation.plots import pictures

@@ -56,8 +56,12 @@ class ZonesJudge(SiteRulesJudge):
         self._visits = {}
         self._farthest = {}
         self._is_new = bool(version)
-        self._rules.update([SPEED] * any(zone.speed_m_s or zone.speed_share for zone in self._zones))
-        self._rules.update([CAPACITY] * any(map(capacity_of, self._zones)), [DOOR] * any(e.door for e in self._zones))
+        if any(zone.speed_m_s or zone.speed_share for zone in self._zones):
+            self._rules.add(SPEED)
+        if any(map(capacity_of, self._zones)):
+            self._rules.add(CAPACITY)
+        if any(zone.door for zone in self._zones):
+            self._rules.add(DOOR)
 
     def _applies(self, record: TickRecord, robot: int, zone: int) -> bool:
         status = record.status[robot]

@@ -326,7 +326,8 @@ class TaskBoard:
             part.failed_on = ()
         part.is_booked = False
         part.retries = update.retries
-        part.failed_on += (update.robot,) * (update.phase == "failed")
+        if update.phase == "failed":
+            part.failed_on += (update.robot,)
         part.renewed = update.proposed
         part.place = update.place
         part.due = update.due
@@ -420,7 +421,8 @@ class TaskBoard:
         if carrier is None or is_empty:
             self._end(entry, ending, "", None, why)
         else:
-            why = f"{why}{'; ' * bool(why)}{carrier.robot} may still have the load"
+            warning = f"{carrier.robot} may still have the load"
+            why = f"{why}; {warning}" if why else warning
             self._end(entry, ending, carrier.robot, carrier.place, why)
 
     def _end(self, entry: OpenTask, ending: Ending, robot: str, place: Place | None, why: str = "") -> None:

@@ -110,7 +110,9 @@ def tasks_table(board: TaskBoard, rate: int = 0, now: float | None = None) -> Ta
     for row in rows(board, rate, now):
         places = [f"{stop.place or _point(stop.at_m)} {stop.action}".strip() for stop in row.stops]
         places += [_point(each) for each in row.polygon_m]
-        where = _point(row.place_m) if row.place_m else ", ".join(places[:4] + ["..."] * (len(places) > 4))
+        if len(places) > 4:
+            places = [*places[:4], "..."]
+        where = _point(row.place_m) if row.place_m else ", ".join(places)
         share = f"{row.share_done:.0%}" if row.kind else ""
         robots, priority = ", ".join(row.owners) or row.robot, str(row.priority or "")
         why = "; ".join(filter(None, [_deadline(row), printable(row.reason)]))
@@ -171,7 +173,8 @@ def describe(machine: str, data: bytes) -> str:  # noqa: PLR0911 - one case for 
         case Order() as order if order.action in DELEGATED:
             return f"signed order: {order.action} {name_in(order)}"
         case Submit(tasks, from_file):
-            return f"submit {', '.join(task.name for task in tasks)}{' from the world file' * from_file}"
+            source = " from the world file" if from_file else ""
+            return f"submit {', '.join(task.name for task in tasks)}{source}"
         case Cancel(name):
             return f"cancel {name}"
         case Redirect(name, stop):

@@ -134,10 +134,8 @@ class DeliveryChecks(TaskChecks):
         if nearest is not None and nearest.length > SLACK:
             u, v = nearest.coords[0]
             return f"too near an obstacle or the geofence for the robot; move it to [{u:.2f}, {v:.2f}]"
-        width, finer = (
-            2.0 * half_width(scenario, mobility.model),
-            ", lower map.tolerance_m" * bool(scenario.included_map),
-        )
+        width = 2.0 * half_width(scenario, mobility.model)
+        finer = ", lower map.tolerance_m" if scenario.included_map else ""
         return f"to which no path leads that is {width:.2f} m wide, as the robot needs; move it{finer} or open a way"
 
     def _height_objection(self, stop: TaskStop, task: StoredTask) -> str:

@@ -107,7 +107,8 @@ class ShiftJudge(Judge):
         delivery.ended = self._ticks
         delivery.ending = ending
         self._ended.add(number)
-        self._leads += [self._lead(delivery)] * (ending == "done")
+        if ending == "done":
+            self._leads.append(self._lead(delivery))
         self._slowest = heapq.nlargest(SLOWEST, [*self._slowest, delivery], key=self._lead)
 
     def _spend(self, robot: int, use: str, cause: str) -> None:

@@ -92,11 +92,15 @@ def use_of(status: Status, report: TaskStatus) -> tuple[str, str]:
     if use not in ("driving", "waiting"):
         return use, ""
     if status.reason in _IN_TRAFFIC:
-        silent = ", which was silent" * (status.detail in status.lost)
+        silent = ", which was silent" if status.detail in status.lost else ""
         return "waiting", f"{status.detail or 'traffic'}{silent}"
-    if status.is_stopped or report.activity == "paused":
-        return "waiting", f"a stop: {status.reason.value}" if status.is_stopped else "an order"
-    return use, "the log" * (use == "waiting")
+    if status.is_stopped:
+        return "waiting", f"a stop: {status.reason.value}"
+    if report.activity == "paused":
+        return "waiting", "an order"
+    if use == "waiting":
+        return use, "the log"
+    return use, ""
 
 
 def _slowing(status: Status) -> str:

@@ -80,7 +80,8 @@ class TasksJudge(Judge):
     def _count(self, outcome: TaskOutcome, judge: KindJudge | None) -> None:
         """Count a task as done if the ground truth agrees. `judge` is None if no robot has held it."""
         if outcome.ending != "done":
-            self._tell(self._time, f"task {outcome.name} is {outcome.ending}{': ' * bool(outcome.why)}{outcome.why}")
+            why = f": {outcome.why}" if outcome.why else ""
+            self._tell(self._time, f"task {outcome.name} is {outcome.ending}{why}")
             return
         if outcome.place is not None:
             x, y = outcome.place

@@ -43,7 +43,8 @@ class TaskAction(msgspec.Struct, array_like=True, frozen=True):
     @property
     def key(self) -> str:
         """The same for every repetition of this action, and for no other action. Execute each key once."""
-        return f"{self.task}/{self.number}/{self.stop}" + f"/{self.attempt}" * (self.attempt > 0)
+        first = f"{self.task}/{self.number}/{self.stop}"
+        return f"{first}/{self.attempt}" if self.attempt > 0 else first
 
     @property
     def data(self) -> dict[str, Any]:

@@ -69,7 +69,7 @@ def _effort(scenario: Scenario, effort: SurveyEffort) -> str:
 
 
 def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}{'s' * (count != 1)}"
+    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
 
 
 def _minutes(seconds: float) -> str:

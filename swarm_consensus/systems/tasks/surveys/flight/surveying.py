@@ -220,9 +220,9 @@ class LaneFollower:
                 watch.retarget(remaining)
         if watch.idle >= BLOCKED_S:
             cause = blocker(context.active, self._robot.config.names)
-            self.blocked = (
-                f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s{', blocked by ' * bool(cause)}{cause}"
-            )
+            self.blocked = f"no progress on lane {self._lane + 1} for {BLOCKED_S:g} s"
+            if cause:
+                self.blocked += f", blocked by {cause}"
         elif self._stalled >= patience and self._steering is not None and self._steering.has_entry:
             if math.hypot(*context.velocity[:2].tolist()) < _STEP:  # else it is on its way to the entry
                 self._steering.start_from_rest()

@@ -70,7 +70,8 @@ def geotag(run: Path, robot: str, folder: Path, known: Sequence[str] = (), *, gu
     guessed = guessable if guess else []
     pictures = matching.pictures | {image: image for image in guessed}
     details = [printable(line) for line in _details(matching, guessed, names)]
-    details += [_GUESS] * bool(guessable and not guess)
+    if guessable and not guess:
+        details.append(_GUESS)
     if not pictures:
         found = f"has {len(files)} images for the {len(times)} pictures of {robot}, and none can be matched safely"
         raise InputError([f"{folder}: {found}; keep only this robot's images of this run in the folder", *details])

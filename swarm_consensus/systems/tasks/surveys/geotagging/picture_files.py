@@ -29,7 +29,7 @@ def picture_files(scenario: Scenario, series: Mapping[str, Any]) -> dict[str, st
         return {}
     rows, origin = np.asarray(series["picture_rows"]).reshape(-1, 8), scenario.origin
     zero = None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
-    tasks = ["'" * name.startswith(_FORMULA) + name for name in series["picture_tasks"].tolist()]
+    tasks = [f"'{name}" if name.startswith(_FORMULA) else name for name in series["picture_tasks"].tolist()]
     robots, counts = series["names"].tolist(), Counter[str]()
     table, positions = io.StringIO(), ["EPSG:4326"]
     writer = csv.writer(table, lineterminator="\n")

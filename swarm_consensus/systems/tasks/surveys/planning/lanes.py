@@ -155,7 +155,10 @@ class Lanes:
     def between(self, start: int, end: int) -> Array:
         """Return the ends of the lanes between two values of the progress, and the points at those, (k, 2) m."""
         inner = self.ends[(start < self.marks) & (self.marks < end)]
-        return np.array([self.point(start), *inner, *[self.point(end - 1)] * (end not in self.marks[:, 0])])
+        points = [self.point(start), *inner]
+        if end not in self.marks[:, 0]:
+            points.append(self.point(end - 1))
+        return np.array(points)
 
     def hull(self, start: int, end: int) -> shapely.Geometry:
         """Return the convex hull of the lanes between two values of the progress, m."""

@@ -97,4 +97,6 @@ def named_gaps(gaps: Sequence[SurveyGap]) -> str:
         for gap in longest
         for (x, y), (u, v) in [(gap.first, gap.last)]
     ]
-    return "; ".join(named + [f"it has {len(gaps)} gaps in all"] * (len(gaps) > _NAMED))
+    if len(gaps) > _NAMED:
+        named.append(f"it has {len(gaps)} gaps in all")
+    return "; ".join(named)
