@@ -37,7 +37,7 @@ from swarm_consensus.rovers.run_in import RANGE, run_in
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.utilities.arrays import spatial
 
-THERE: Final = 0.3  # m, within which a destination is reached
+ARRIVAL_RADIUS: Final = 0.3  # m, within which a destination is reached
 BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
 _SETTLES_S: Final = 3.0  # for which the setpoint must be there if the body cannot get as near, as in wind
 _HELD_UP_S: Final = 1.0  # without progress, after which a robot looks whether it is another's turn
@@ -173,7 +173,7 @@ class Trip:
         place, context = self._queue.place, self._context
         if place is None or context is None or self.is_there or not self._robot.config.vehicle.on_axle:
             return False
-        return not context.is_unheard and math.dist(context.here.numbers[:2], place[:2]) < THERE
+        return not context.is_unheard and math.dist(context.here.numbers[:2], place[:2]) < ARRIVAL_RADIUS
 
     @property
     def _runs_in(self) -> bool:
@@ -270,18 +270,20 @@ class Trip:
         config, dims = self._robot.config, self._dims
         target = self.target[:dims].tolist()
         gap = math.dist(context.here.numbers[:dims], target)
-        self.passes = gap < THERE
+        self.passes = gap < ARRIVAL_RADIUS
         self._passed = self._passed + config.period if self.passes else 0.0
         if context.corridor is not None:  # a rover leaves any other corridor first
             self.is_there = context.corridor == self.destination.corridor
             self._positioning = self._positioning if self.is_there else None
             return
-        if gap > 2.0 * THERE + config.vehicle.offset or context.odometry is None:
+        if gap > 2.0 * ARRIVAL_RADIUS + config.vehicle.offset or context.odometry is None:
             self.is_there = False
             self._positioning = None
             return
         within = (
-            THERE + config.vehicle.reach if self._passed > _SETTLES_S else max(THERE, config.vehicle.offset + _STEP)
+            ARRIVAL_RADIUS + config.vehicle.reach
+            if self._passed > _SETTLES_S
+            else max(ARRIVAL_RADIUS, config.vehicle.offset + _STEP)
         )
         is_near = self.passes and math.dist(context.odometry.position[:dims], target) < within
         self.is_there = is_near or self._positioning is not None

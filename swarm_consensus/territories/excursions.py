@@ -37,7 +37,7 @@ from swarm_consensus.utilities.arrays import Array
 
 _NARROW_S: Final = 5.0  # between two releases of the corridor behind it
 _STUCK_S: Final = 20.0  # without progress on its way back, after which it releases the territory wherever it can
-_THERE: Final = 0.15  # m
+_AREA_TOLERANCE: Final = 0.15  # m, within which a point counts as in an area or at its goal
 _NEAR: Final = 0.9  # share of a link's maximum length, at which it certainly forms
 _CLAIMING: Final = Hold(Reason.PARTING, "waiting for the others to grant its territory")
 _REJOINING: Final = Hold(Reason.PARTING, "waiting for a majority, to release its territory")
@@ -78,7 +78,7 @@ class ExcursionControl:
         self.goal: Array | None = None
         self._behaviour = orders.task.behaviour  # under which the plan was made
         self._since = 0  # tick of the last change of phase
-        self._way_back = ProgressWatch(_THERE)
+        self._way_back = ProgressWatch(_AREA_TOLERANCE)
         self._held_since = 0  # tick
         self._aside: tuple[float, float] | None = None  # m, instead of a return place that is near a lost robot
         self._partners: list[int] = []  # to which it had links when it left
@@ -249,7 +249,7 @@ class ExcursionControl:
         if self._is_obsolete(excursion.plan):
             excursion.plan = None
         is_down = self._admission.leaves is not None or self._sortie.has_landed
-        goes_home = home is not None and excursion.area.distance(shapely.Point(home)) < _THERE
+        goes_home = home is not None and excursion.area.distance(shapely.Point(home)) < _AREA_TOLERANCE
         works_alone = self._works_on(excursion.plan)
         if works_alone and home is None and not is_down:
             self._work_alone(now, own)
@@ -268,7 +268,7 @@ class ExcursionControl:
         if plan.is_urgent:
             return self._claims.only_waits(plan) and self._voters.leave_a_quorum()
         goal = self._orders.task.goal
-        return goal is None or not plan.area.distance(shapely.Point(goal[:2])) < _THERE
+        return goal is None or not plan.area.distance(shapely.Point(goal[:2])) < _AREA_TOLERANCE
 
     def _work_alone(self, now: TickContext, own: Territory) -> None:
         """Keep the territory until the others are back. Once the work is done, keep only the way to the pad."""
@@ -286,7 +286,7 @@ class ExcursionControl:
         """Return whether the territory lacks the way home, and the drone has the charge to wait for its release."""
         reserve, place = self._config.battery_reserve, shapely.Point(self._shapes.beside_lost(home))
         has_charge = reserve is not None and now.charge is not None and now.charge > reserve
-        return has_charge and self._excursion.area.distance(place) > _THERE
+        return has_charge and self._excursion.area.distance(place) > _AREA_TOLERANCE
 
     def _lingers(self, now: TickContext, own: Territory) -> bool:
         """Return whether the robots near it still need it: to learn that it leaves, or as voters for their claims."""
@@ -315,13 +315,17 @@ class ExcursionControl:
     def _risks_its_way_home(self) -> bool:
         """Return whether its territory leads to its pad, and the voters for the next one may be switched off."""
         excursion, pad = self._excursion, self._sortie.pad
-        return excursion.needs_grounded and pad is not None and excursion.area.distance(shapely.Point(pad)) < _THERE
+        return (
+            excursion.needs_grounded
+            and pad is not None
+            and excursion.area.distance(shapely.Point(pad)) < _AREA_TOLERANCE
+        )
 
     def _narrow(self, now: TickContext, own: Territory, goal: tuple[float, float] | None) -> None:
         """Keep only the way to a goal, m, or else the place where the robot stands."""
         is_due = now.tick - own.tick >= (self._rate if goal is None else _NARROW_S * self._rate)
         if is_due and now.tick % self._rate == 0:
-            if goal is not None and self._excursion.area.distance(shapely.Point(goal)) >= _THERE:
+            if goal is not None and self._excursion.area.distance(shapely.Point(goal)) >= _AREA_TOLERANCE:
                 goal = self._shapes.beside_lost(goal)
             shape = self._shapes.ahead(own.shape, goal)
             if shape is not None and shape.area < 0.8 * own.shape.area:
@@ -342,7 +346,7 @@ class ExcursionControl:
             self._enter(ExcursionPhase.RETURNING, now.tick)
         if excursion.phase is ExcursionPhase.RETURNING:
             self.goal = np.array((*(self._aside or (x, y)), z))
-            is_there = math.dist(now.here.numbers[:2], self.goal[:2]) < _THERE or self._is_stuck
+            is_there = math.dist(now.here.numbers[:2], self.goal[:2]) < _AREA_TOLERANCE or self._is_stuck
             if (
                 is_there
                 and not self._territories.release()

@@ -45,7 +45,7 @@ PAUSE_S = 5.0  # between two early visits; up to twice as long, by robot index
 GAIN = 1.5  # 1/s, proportional gain towards the target
 EDGE = 0.5  # m outside a dock's edge at which a robot waits to enter
 NEAR = 0.1  # m, arrival tolerance
-THERE = 0.3  # m from a slot at which a robot requests the next dock of its tour
+SLOT_RADIUS = 0.3  # m from a slot at which a robot requests the next dock of its tour
 WIDTH = 0.6  # m beyond the separation distance within which a waiting robot yields
 TOPIC = "dock"  # of the note that presents a fencing token to a dock
 MEASURES_S = 0.3  # between two measurements of ways among zones
@@ -388,7 +388,7 @@ class ChargingPlanner:
             return self._plan[:1]
         dock, _ = self.rights.berth(self._plan[0], first)
         away = np.sqrt(((self.docks[dock].spots - place) ** 2).sum(axis=1)).min()
-        return self._plan[:2] if away < THERE or self._leaving else self._plan[:1]
+        return self._plan[:2] if away < SLOT_RADIUS or self._leaving else self._plan[:1]
 
     def _blocks_exchange(self, queue: str) -> bool:
         """Return whether this robot is the first of holders that wait for each other's slots, as across a door."""

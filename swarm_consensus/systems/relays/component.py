@@ -36,7 +36,7 @@ SHARES = (0.8, 0.9, 1.0)  # of the longest link: the hops to try, until the rela
 STEPS = 2  # of a plan in one tick
 HEADWAY_S = 2.0  # between two spares, beyond twice their separation
 SILENT = 0.85  # share of a link within which a lost worker must have failed; it may have moved since its last state
-THERE = 0.2  # m
+POST_RADIUS = 0.2  # m, within which a relay has reached its post
 
 
 class RelayComponent(SystemComponent):
@@ -148,7 +148,8 @@ class RelayComponent(SystemComponent):
         left = math.dist(here, goal) - self._gap
         speed = min(situation.speed, GAIN * max(left, 0.0))
         velocity = attraction(here, self._robot.planner.ahead(here, goal), goal, GAIN, speed)
-        if left <= THERE:
+        if left <= POST_RADIUS:
             velocity = saturate(velocity + making_way(situation), situation.speed)
-        preferred = PreferredVelocity(velocity, arrived=left <= THERE, pushing=self._is_cut_off and left > THERE)
+        is_pushing = self._is_cut_off and left > POST_RADIUS
+        preferred = PreferredVelocity(velocity, arrived=left <= POST_RADIUS, pushing=is_pushing)
         return Override(preferred, FIRST if self._is_cut_off else HOME, waits=not self._is_cut_off)

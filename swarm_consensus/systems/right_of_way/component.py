@@ -33,7 +33,7 @@ from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_l
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
 from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
-from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE, RankedTrip
+from swarm_consensus.systems.right_of_way.ranking import MOVED, TARGET_RADIUS, RankedTrip
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.targets import AHEAD, SLOW, TargetFinder, TargetKind, TrafficTarget, is_idle
@@ -86,7 +86,7 @@ class RightOfWay(SystemComponent):
         self._yields_to = NOBODY  # the robot because of which that program does not have control
         self._preferred: PreferredVelocity | None = None  # the last one that it was free to change
         self._mobile_at = 0.0  # s, when the robot last moved, or right of way could have moved it
-        self._watch = ProgressWatch(2.0 * THERE)
+        self._watch = ProgressWatch(2.0 * TARGET_RADIUS)
         self._watched = 0.0  # s, when the watch was last updated
         self._tried = 0.0  # s, since when it has had its present priority
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
@@ -367,7 +367,7 @@ class RightOfWay(SystemComponent):
 
     def _is_new(self, target: TrafficTarget, end: tuple[float, float]) -> bool:
         """Return whether a target is not that of the present trip. `end` is the nearest free point to it, m."""
-        trip, within = self._trip, MOVED if target.stay is None else THERE
+        trip, within = self._trip, MOVED if target.stay is None else TARGET_RADIUS
         if trip is None or (trip.queues, self._goes_first) != (target.queues, target.goes_first):
             return True
         return math.dist(trip.target, end) > within

@@ -23,7 +23,7 @@ from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.plan_field import PlanField
 from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
-from swarm_consensus.systems.right_of_way.ranking import THERE, RankedTrip
+from swarm_consensus.systems.right_of_way.ranking import TARGET_RADIUS, RankedTrip
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex, tiles_of
 from swarm_consensus.systems.right_of_way.search import Found, Search
@@ -131,7 +131,7 @@ class PrioritisedPlanner:
 
     def direct(self, now: float, x: float, y: float, target: tuple[float, float], speed: float) -> Trajectory:
         """Return the whole trajectory along the shortest path."""
-        if math.hypot(target[0] - x, target[1] - y) < THERE:
+        if math.hypot(target[0] - x, target[1] - y) < TARGET_RADIUS:
             return timed([[x, y], [target[0], target[1]]], now, speed, math.inf)
         return timed(self.paths.way(np.array((x, y)), np.array(target)).tolist(), now, speed, math.inf)
 
@@ -307,7 +307,9 @@ class PrioritisedPlanner:
         for other in others:
             plan, robot, x, y, radius = other.plan, other.robot, other.x, other.y, other.apart + _BESIDE
             if plan is not None and (plan.rank in (FIXED, PARKED)):
-                on_target = shared is not None and math.hypot(x - shared[0], y - shared[1]) < other.apart - THERE
+                on_target = (
+                    shared is not None and math.hypot(x - shared[0], y - shared[1]) < other.apart - TARGET_RADIUS
+                )
                 reserved.add_disc(robot, x, y, radius, math.inf if plan.rank == FIXED or on_target else _TOLL)
             elif plan is not None and (plan.rank < rank or (plan.rank == rank and robot < self._index)):
                 trajectory = _postponed(plan.trajectory, reserved.now, x, y) if other.stands else plan.trajectory
@@ -495,5 +497,5 @@ def _postponed(trajectory: Trajectory, now: float, x: float, y: float) -> Trajec
     return [(time + now - began, east, north) for time, east, north in trajectory]
 
 
-def _is_at(waypoint: tuple[float, float, float], place: tuple[float, float], within: float = THERE) -> bool:
+def _is_at(waypoint: tuple[float, float, float], place: tuple[float, float], within: float = TARGET_RADIUS) -> bool:
     return math.hypot(waypoint[1] - place[0], waypoint[2] - place[1]) < within

@@ -7,7 +7,7 @@ from typing import Final
 
 from swarm_consensus.systems.right_of_way.messages import PARKED
 
-THERE: Final = 0.3  # m, within which a target is reached
+TARGET_RADIUS: Final = 0.3  # m, within which a target is reached
 MOVED: Final = 1.0  # m; a goal that moves farther starts a new trip
 _LEAVES: Final = 1.0  # s that a robot takes to notice that its stay is over
 _COURTESY: Final = 60.0  # s; a trip is overtaken only by those that are due less than this later
@@ -48,7 +48,7 @@ class RankedTrip:
 
     def update(self, now: float, x: float, y: float, stay: float) -> None:
         """Note where the robot is. At its target it keeps its priority for `stay` seconds."""
-        if math.hypot(x - self.target[0], y - self.target[1]) > THERE:
+        if math.hypot(x - self.target[0], y - self.target[1]) > TARGET_RADIUS:
             self._arrived = math.inf
             return
         self._arrived = min(self._arrived, now)

@@ -14,7 +14,7 @@ import shapely
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.systems.right_of_way.plan_field import SPACING
-from swarm_consensus.systems.right_of_way.ranking import THERE
+from swarm_consensus.systems.right_of_way.ranking import TARGET_RADIUS
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at
 from swarm_consensus.utilities.arrays import Array
 
@@ -64,7 +64,7 @@ class SharedControl:
         plan, offset = route[1:], math.dist(route[0], route[1])
         along = np.concatenate(([0.0], np.linalg.norm(np.diff(plan, axis=0), axis=1).cumsum()))
         length = min(float(along[-1]), _LENGTH)
-        if length + offset < THERE or (offset > _ABANDONED and not self.steers):
+        if length + offset < TARGET_RADIUS or (offset > _ABANDONED and not self.steers):
             return None
         returns = self.steers and offset > _ON_PLAN
         first = 0.0 if returns else min(offset + SPACING, length)  # a follower steers for a point ahead

@@ -14,7 +14,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.robot.planning.behaviour_target import behaviour_target
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.systems.right_of_way.messages import MotionPlan
-from swarm_consensus.systems.right_of_way.ranking import MOVED, THERE
+from swarm_consensus.systems.right_of_way.ranking import MOVED, TARGET_RADIUS
 from swarm_consensus.utilities.arrays import Array
 
 AHEAD: Final = 3.0  # m, how far the preferred velocity is extrapolated if the behaviour's target is unknown
@@ -107,13 +107,14 @@ class TargetFinder:
         """Return a point ahead that no wall hides. A behaviour slows down over the last second to its target."""
         here, speed = situation.position, math.sqrt(float(velocity @ velocity))
         length = AHEAD if speed > 0.95 * situation.speed else speed
-        while length > THERE and not self._robot.planner.guidance.sees(here, here + velocity * (length / speed)):
-            length -= THERE
+        guidance = self._robot.planner.guidance
+        while length > TARGET_RADIUS and not guidance.sees(here, here + velocity * (length / speed)):
+            length -= TARGET_RADIUS
         return np.asarray(here + velocity * (length / speed))
 
     def _edge_of_crowd(self, situation: Situation, goal: Array) -> Array:
         """Return where the trip to a goal of the whole swarm ends, so that robots that gather there stay put."""
         here, radius = situation.position, situation.widest * (0.5 + math.sqrt(0.5 * situation.count))
         corner, edge = self._robot.planner.guidance.way(here, goal)[-2], goal.copy()  # the last corner, or the robot
-        edge[:2] += (corner - goal[:2]) * min(radius / max(math.dist(corner, goal[:2]), THERE), 1.0)
+        edge[:2] += (corner - goal[:2]) * min(radius / max(math.dist(corner, goal[:2]), TARGET_RADIUS), 1.0)
         return edge

@@ -31,7 +31,7 @@ _STALLED_S: Final = 10.0  # without progress, after which a holder that is still
 _QUEUEING: Final = 0.2  # weight of the time for which it queues for a further lease
 _PAUSE_S: Final = 1.0  # from the release of its leases until it asks again
 _CHOSEN_S: Final = 6.0  # after which a waiting place may be chosen again
-_THERE: Final = 0.4  # m
+_WAITING_RADIUS: Final = 0.4  # m, within which a robot has reached the place where it waits
 _SAMPLES: Final = 6  # points on the line from a holder to the entrance
 
 
@@ -60,7 +60,7 @@ class ZoneApproach:
         self.crossing = Crossing()
         self.needed: set[int] = set()
         self.awaited: int | None = None
-        self._watch = ProgressWatch(_THERE)
+        self._watch = ProgressWatch(_WAITING_RADIUS)
         self._patience = _STALLED_S  # it grows with each turn that is given up, since making way may take longer
         self._paused = -math.inf  # s, until which it asks for no lease
         self._retreat = None if access is None else ZoneRetreat(robot, traffic.layout, access, EVERY_S)
@@ -139,7 +139,7 @@ class ZoneApproach:
         line.observe({robot: (known.x[robot], known.y[robot]) for robot in rivals})
         ahead = leases.ahead(door) & rivals
         place = line.place(ahead, self._apart(context), gated, self._robot.planner.guidance)
-        if place is not None and beyond_coverage(self._robot.config, place[None])[0] > _THERE:
+        if place is not None and beyond_coverage(self._robot.config, place[None])[0] > _WAITING_RADIUS:
             return None
         if place is not None and leases.is_next(door) and line.defers(ahead):
             self._paused = now + _PAUSE_S
@@ -155,7 +155,7 @@ class ZoneApproach:
         return is_known and line.may_follow(ahead, context.reference[:2])
 
     def _face_door(self, here: Array, place: Array | None) -> None:
-        within = _THERE * (0.75 if self.facing is None else 1.5)
+        within = _WAITING_RADIUS * (0.75 if self.facing is None else 1.5)
         is_there = place is not None and math.dist(here, place) < within
         self.facing = -self._line.outward if is_there and self._line is not None else None
 
@@ -174,7 +174,7 @@ class ZoneApproach:
             return
         ways = self._ways_of_holders(context, apart)
         is_in_the_way = (length(ways - here) < apart).any()
-        if self._place is not None and math.dist(here, self._place) <= _THERE and not is_in_the_way:
+        if self._place is not None and math.dist(here, self._place) <= _WAITING_RADIUS and not is_in_the_way:
             return
         neighbours, layout, points = context.neighbours, self._traffic.layout, self.crossing.points
         is_gated = np.any([shapely.contains_xy(layout.grown[each], *points.T) for each in gated], axis=0)
@@ -220,4 +220,4 @@ def _is_obstructed(context: TickContext, crossing: Crossing) -> bool:
     if not lost or not crossing.distances:
         return False
     distances = length(crossing.points[:, None] - neighbours.positions(lost)[:, :2])
-    return bool((distances < np.array([neighbours.closed_radius(robot) for robot in lost]) - _THERE).any())
+    return bool((distances < np.array([neighbours.closed_radius(robot) for robot in lost]) - _WAITING_RADIUS).any())

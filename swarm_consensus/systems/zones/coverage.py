@@ -21,7 +21,7 @@ _EARLIER_S: Final = 1.0  # before the last frame was received, at which a robot 
 _DEEPER: Final = 1.0  # m towards an access point, of the second place at which it seeks contact
 _ATTEMPT_S: Final = 6.0  # for which it tries each of the two
 _INSIDE: Final = 0.5  # m within the radio range, at which a robot that stands does not lose contact
-_THERE: Final = 1.5  # m from a place, within which it should have the contact that it expects there
+_CONTACT_RADIUS: Final = 1.5  # m from a place, within which it should have the contact that it expects there
 
 
 def beyond_coverage(config: AgentConfig, places: Array) -> Array:
@@ -92,7 +92,7 @@ class ZoneCoverage:
 
     def _expects_contact(self, context: TickContext, goal: Array | None) -> bool:
         """Return whether the way ahead leads into the coverage. At its edge the robot would be in the others' way."""
-        if goal is None or not self._access_points or math.dist(context.reference[:2], goal) < _THERE:
+        if goal is None or not self._access_points or math.dist(context.reference[:2], goal) < _CONTACT_RADIUS:
             return False
         return bool(beyond_coverage(self._config, goal[None])[0] < _INSIDE)
 

@@ -18,7 +18,7 @@ from swarm_consensus.utilities.arrays import Array, length
 
 _DEADLOCKED_S: Final = 4.0  # in a circular wait for leases
 _BLOCKED_S: Final = 15.0  # without progress, as when a robot that waits for the zone has no room to make way
-_THERE: Final = 0.4  # m
+_PLACE_TOLERANCE: Final = 0.4  # m, within which two places count as the same
 _RESTS: Final = 0.1  # m/s, below which a robot near its parking place has arrived
 _NOBODY: Final = np.zeros((0, 2))
 
@@ -32,13 +32,13 @@ class ZoneRetreat:
         self._period = period
         self._layout = layout
         limited = [area for area, zone in zip(layout.grown, layout.zones, strict=True) if zone.capacity]
-        self._zones = shapely.union_all(limited).buffer(_THERE, quad_segs=2)
+        self._zones = shapely.union_all(limited).buffer(_PLACE_TOLERANCE, quad_segs=2)
         shapely.prepare(self._zones)
         self._outside: Array | None = None  # (2,) m, where it last was clear of these
         self._before: Array | None = None  # the same before it last entered them
         self._passed: set[int] = set()  # the zones that it has been in since
         self._is_inside = False
-        self._watch = ProgressWatch(_THERE, 2.0 * _THERE)
+        self._watch = ProgressWatch(_PLACE_TOLERANCE, 2.0 * _PLACE_TOLERANCE)
         self._deadlocked = 0.0  # s
         self._met = -math.inf  # last tick at which it shut another robot in
         self._has_resumed = False  # it has given up a retreat since it last entered a zone; twice could be for ever
@@ -69,7 +69,7 @@ class ZoneRetreat:
             self.is_active = False  # the other robot has got past it
             self._has_resumed = True
         holds_up = is_awaited or holds_more or self.is_active or shuts_in
-        if not holds_up or waits or self.stands_aside or remaining < _THERE or self._access.is_opening:
+        if not holds_up or waits or self.stands_aside or remaining < _PLACE_TOLERANCE or self._access.is_opening:
             self._watch.restart()
         self._watch.elapse(self._period)
         self._watch.approach(-remaining if self.is_active else remaining, context.here.numbers)
@@ -89,7 +89,7 @@ class ZoneRetreat:
             self._before = self._outside
             self._passed = set()
             self._has_resumed = False
-        is_back = self.is_active and math.dist(here, self._exit(here)) < _THERE
+        is_back = self.is_active and math.dist(here, self._exit(here)) < _PLACE_TOLERANCE
         if not occupied and (is_back or (self._is_inside and self._parked_at is None)):
             self._passed = set() if self.is_active else self._passed
             self.is_active = False
@@ -102,7 +102,7 @@ class ZoneRetreat:
 
     def _vacate(self, here: Array, parked_at: Array, occupied: set[int], apart: float) -> None:
         """A parked robot goes on to where it leaves the exit free."""
-        self._stays_out = math.dist(parked_at, self._last_left) < _THERE
+        self._stays_out = math.dist(parked_at, self._last_left) < _PLACE_TOLERANCE
         self._parked_at = self._last_left = parked_at.copy()
         self._vacated = frozenset(occupied)
         way_out, guide = self._exit(here), self._robot.planner.guidance
@@ -111,7 +111,7 @@ class ZoneRetreat:
     def _is_still_needed(self, way: Array | None) -> bool:
         """Return whether others need the zones in which the robot was parked, and it has got no other goal since."""
         assert self._parked_at is not None
-        has_work = way is not None and math.dist(way[-1], self._parked_at) > _THERE
+        has_work = way is not None and math.dist(way[-1], self._parked_at) > _PLACE_TOLERANCE
         return not has_work and (self._stays_out or any(map(self._access.leases.rivals, self._vacated)))
 
     def _shuts_in(self, context: TickContext) -> bool:
@@ -127,7 +127,7 @@ class ZoneRetreat:
 
     def _is_idle(self, context: TickContext, way: Array | None, remaining: float) -> bool:
         task, rests = self._robot.active_orders.task, math.hypot(*context.moves) < _RESTS
-        is_parked = way is None or (task.behaviour == "tasks" and remaining < _THERE and rests)
+        is_parked = way is None or (task.behaviour == "tasks" and remaining < _PLACE_TOLERANCE and rests)
         return is_parked and task.stay is None and self._robot.intents.winner.dock_target() is None
 
     def _exit(self, here: Array) -> Array:

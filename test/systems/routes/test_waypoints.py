@@ -77,4 +77,4 @@ def test_body_of_a_drone_with_inertia_passes_each_corner() -> None:
     sim, nearest = simulation({"a": ("copter_450", [0, 0, 8])}, 30, mission=mission, altitude_m=[2, 20]), np.inf
     while not sim.done:
         nearest = np.minimum(nearest, np.linalg.norm(corners - sim.step().positions[0], axis=1))
-    assert np.max(nearest) < trip.THERE
+    assert np.max(nearest) < trip.ARRIVAL_RADIUS

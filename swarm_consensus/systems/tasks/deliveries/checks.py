@@ -9,7 +9,7 @@ from functools import cached_property
 import shapely
 from msgspec.structs import replace
 
-from swarm_consensus.rovers.trip import THERE
+from swarm_consensus.rovers.trip import ARRIVAL_RADIUS
 from swarm_consensus.scenario.checks.fields import position_problems
 from swarm_consensus.scenario.checks.paths import blocked, half_width
 from swarm_consensus.scenario.checks.places import PlaceCheck
@@ -108,7 +108,7 @@ class DeliveryChecks(TaskChecks):
         docks = self.site.scenario.docks if self._leases_docks else []
         place = self.site.moved(stop).place()[:2]
         gaps = {dock.name: math.dist(dock.position_m, place) - dock.reach_m for dock in docks}
-        return next((name for name, gap in gaps.items() if gap + THERE < mobility.model.reach), "")
+        return next((name for name, gap in gaps.items() if gap + ARRIVAL_RADIUS < mobility.model.reach), "")
 
     def _place_objection(self, mobility: Mobility, name: str) -> str:
         if name not in self._places:

@@ -9,7 +9,7 @@ from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import ControllerResult
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.destination import Destination
-from swarm_consensus.rovers.trip import THERE, Trip, TripOutcome
+from swarm_consensus.rovers.trip import ARRIVAL_RADIUS, Trip, TripOutcome
 from swarm_consensus.scenario.places import SLACK
 from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks
 from swarm_consensus.systems.tasks.deliveries.pricing import is_shut_out
@@ -91,7 +91,7 @@ class DeliveryExecution(Execution):
 
     def recover(self, part: Part, here: Vector) -> None:
         """Begin with a blank disk. A robot that is at its stop, m, may have moved the load without reporting it."""
-        is_there = math.dist(here[:2], self._stop.place()[:2]) < THERE + SLACK
+        is_there = math.dist(here[:2], self._stop.place()[:2]) < ARRIVAL_RADIUS + SLACK
         if part.is_loaded and is_there and handling_of(self._stop.action):
             self._deck.inquire(self._action(part))
 
@@ -279,6 +279,6 @@ class DeliveryExecution(Execution):
 
 def _is_same_place(stop: TaskStop, other: TaskStop) -> bool:
     """A named place may have moved since the log got its coordinates."""
-    within = 100.0 * (THERE + SLACK)  # cm
+    within = 100.0 * (ARRIVAL_RADIUS + SLACK)  # cm
     has_same_name = bool(stop.name) and stop.name == other.name
     return has_same_name or math.hypot(stop.x - other.x, stop.y - other.y) < within

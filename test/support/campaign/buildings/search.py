@@ -16,7 +16,7 @@ from swarm_consensus.robot.messages import ExternalInput, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.simulation.engine import Engine
 
-_THERE = 0.5  # m
+_ARRIVED = 0.5  # m
 
 
 def building_case(seed: int) -> Case:
@@ -49,5 +49,5 @@ class Joystick(Script):
     def remaining(self, pending: list[Finding]) -> list[Finding]:
         """Each robot with a route must also reach its end."""
         ends = zip(self.engine.scenario.mission.routes_m.items(), self.engine.truth.position, strict=False)
-        on_the_way = [name for (name, route), at in ends if math.dist(route[-1], at[:2]) > _THERE]
+        on_the_way = [name for (name, route), at in ends if math.dist(route[-1], at[:2]) > _ARRIVED]
         return pending + [Finding(JAM, f"{name} has not arrived") for name in on_the_way]
