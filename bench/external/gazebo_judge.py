@@ -17,6 +17,7 @@ import numpy as np
 import shapely
 from diagnostic_msgs.msg import DiagnosticArray
 from gazebo import CHASSIS, hull
+from gazebo_server import read_contacts
 from geometry_msgs.msg import TwistStamped
 from nav_msgs.msg import Odometry
 from rclpy.experimental import EventsExecutor
@@ -27,7 +28,7 @@ from sensor_msgs.msg import LaserScan
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import session
-from swarm_consensus.run.gazebo.messages import read_clock, read_contacts
+from swarm_consensus.run.gazebo.messages import read_clock
 from swarm_consensus.run.gazebo.sdf import Chassis, world_sdf
 from swarm_consensus.run.gazebo.transport import GazeboNode
 from swarm_consensus.scenario import Scenario

@@ -15,10 +15,16 @@ from functools import partial
 from importlib import import_module
 from queue import SimpleQueue
 
-from swarm_consensus.run.gazebo.messages import TWIST, read_contacts, read_odometry, write_twist
+from swarm_consensus.run.gazebo.messages import TWIST, _part, _parts, read_odometry, write_twist
 from swarm_consensus.run.gazebo.transport import GazeboNode
 
 PATIENCE_S = 60.0  # for a message from Gazebo's publishing thread
+
+
+def read_contacts(data: bytes) -> set[str]:
+    """Return the names of all models in a gz.msgs.Contacts."""
+    collisions = (_part(contact, side) for contact in _parts(data, 2) for side in (2, 3))
+    return {_part(collision, 3).decode().partition("::")[0] for collision in collisions}
 
 
 def newest(queue: SimpleQueue[bytes], steps: int) -> list[float]:

@@ -12,7 +12,7 @@ from PIL import Image
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import figure_of
 from swarm_consensus.evaluation.plots import Series
-from swarm_consensus.evaluation.series import load_series
+from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.scenario import Scenario
@@ -40,7 +40,7 @@ def main() -> None:
     """Run the world and write the animation."""
     with tempfile.TemporaryDirectory() as folder:
         result = run(Options(world="corridor", physics="pybullet", out=Path(folder) / "run"))
-        scenario, series = load(result.folder / "world.yaml"), load_series(result.folder)
+        scenario, series = load(result.folder / "world.yaml"), dict(SeriesFile(result.folder))
     arrived = max(result.verdict.metrics["arrival_s"].values()) + AFTER
     ticks = range(0, round(arrived * scenario.control.rate_hz), round(STEP * scenario.control.rate_hz))
     pictures = [moment(scenario, series, tick) for tick in ticks]

@@ -7,16 +7,17 @@ import statistics
 import time
 from collections.abc import Callable
 
+import _support  # noqa: F401
 import msgspec
 import networkx as nx
 import numpy as np
+from neighbourhoods import neighbourhoods
 from rich.console import Console
 from rich.table import Table
 from scipy import sparse
 from stopwatch import timed
 
 from swarm_consensus.consensus import average, chebyshev, exact, extremes, integral, resilient, tracking, two_register
-from swarm_consensus.consensus.neighbourhood import neighbourhoods
 from swarm_consensus.consensus.running_sums import RunningSums
 from swarm_consensus.network.frame import Values
 from swarm_consensus.systems.estimates.quantities import Quantities

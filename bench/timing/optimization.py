@@ -8,8 +8,10 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
+import _support  # noqa: F401
 import networkx as nx
 import numpy as np
+from rate_bounds import admm_rate_bound, tracking_rate_bound
 from rich.console import Console
 from rich.table import Table
 from scipy.optimize import root
@@ -206,7 +208,7 @@ def rates(graph: nx.Graph) -> dict[str, tuple[float, float, float]]:
         "ADMM": (
             measured_rate(admm_points(links, terms, penalty, 0.5), terms),
             exact_rate(*admm_round(links, terms, penalty)),
-            admm.rate_bound(links, penalty, curvature),
+            admm_rate_bound(links, penalty, curvature),
         ),
         "EXTRA": (
             measured_rate(extra_points(weights, terms, size), terms),
@@ -221,7 +223,7 @@ def rates(graph: nx.Graph) -> dict[str, tuple[float, float, float]]:
         "tracking, small step": (
             measured_rate(tracking_points(weights, terms, small), terms),
             exact_rate(*tracking_round(weights, terms, small)),
-            tracking.rate_bound(rho, small, curvature),
+            tracking_rate_bound(rho, small, curvature),
         ),
     }
 

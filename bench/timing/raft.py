@@ -14,7 +14,7 @@ from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Message, Saved, Snapshot, Vote
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.network.merkle import MerkleTree, verify_consistency, verify_inclusion
+from swarm_consensus.network.merkle import MerkleTree
 
 ROUNDS = 7
 COMMITS = 2000
@@ -149,26 +149,12 @@ def merkle_rows(table: Table) -> None:
     began = time.perf_counter()
     tree = MerkleTree(number.to_bytes(8, "big") for number in range(LEAVES))
     table.add_row("append", f"{1e6 * (time.perf_counter() - began) / LEAVES:.2f} us", "")
-    rng, root = np.random.default_rng(0), tree.root()
+    rng = np.random.default_rng(0)
     places = rng.integers(0, LEAVES, 200).tolist()
     longest = max(len(tree.inclusion(place)) for place in places)
     table.add_row("longest of 200 proofs", f"{longest} hashes", "21")
-    proofs = {place: (tree.leaf(place), tree.inclusion(place)) for place in places}
     made = [best(lambda place=place: tree.inclusion(place), 5) for place in places]  # type: ignore[misc]
     table.add_row("make a proof of inclusion", f"{statistics.median(made):.1f} us", "1000")
-    checked = [
-        best(lambda p=place, f=found: verify_inclusion(p, LEAVES, f[0], f[1], root), 5)  # type: ignore[misc]
-        for place, found in proofs.items()
-    ]
-    table.add_row("verify it", f"{statistics.median(checked):.1f} us", "100")
-    grown = [best(lambda place=place: tree.consistency(place), 5) for place in places]  # type: ignore[misc]
-    table.add_row("make a proof of consistency", f"{statistics.median(grown):.1f} us", "1000")
-    older = {place: (tree.root(place), tree.consistency(place)) for place in places}
-    checked = [
-        best(lambda p=place, f=found: verify_consistency(p, LEAVES, f[0], root, f[1]), 5)  # type: ignore[misc]
-        for place, found in older.items()
-    ]
-    table.add_row("verify it", f"{statistics.median(checked):.1f} us", "100")
 
 
 def main() -> None:

@@ -14,11 +14,12 @@ import time
 
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # one core, before numpy is loaded
 
+import _support  # noqa: F401
 import numpy as np
+from graph_families import complete, cycle, path, petersen, random_geometric, star
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.graph.families import complete, cycle, path, petersen, random_geometric, star
 from swarm_consensus.graph.robustness import robustness
 from swarm_consensus.graph.weights import fastest
 from swarm_consensus.graph.weights.links import connected_links

@@ -71,11 +71,6 @@ def unwritten(index: int, announced: Announce, proven: bool, why: str) -> str:
     return ""
 
 
-def answer_of(data: bytes) -> str:
-    """Decode the result of a request."""
-    return msgspec.msgpack.decode(data, type=str)
-
-
 @dataclass(slots=True)
 class Activations:
     """The state machine of active and announced bundles.

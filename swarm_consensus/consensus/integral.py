@@ -31,7 +31,6 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.consensus.checks import ConsensusError
 from swarm_consensus.utilities.arrays import Array
 
 
@@ -74,19 +73,11 @@ def objection(gains: Gains, largest: float) -> str | None:
     return None
 
 
-def checked_gains(gains: Gains, largest: float) -> Gains:
-    """Return stable gains (see `objection`), or raise `ConsensusError` with the violated inequality."""
-    problem = objection(gains, largest)
-    if problem is not None:
-        raise ConsensusError(problem)
-    return gains
-
-
 def command(gains: Gains, pulled: Array, learnt: Array) -> Array:
     """Return the commanded rate k_p e + k_i y, shape (..., d), in the unit of the values per second.
 
     `pulled` is e, from `average.pull` with the link weights. `learnt` is the integrator state y, which starts at zero.
-    The gains must have passed `checked_gains`.
+    The gains must be stable; see `objection`.
     """
     return gains.proportional * pulled + gains.integral * learnt
 

@@ -77,11 +77,6 @@ def save_series(folder: Path, series: Mapping[str, NDArray[Any] | Column | Store
                     np.lib.format.write_array(file, np.asarray(array, order="C"), allow_pickle=False)
 
 
-def load_series(folder: Path) -> dict[str, NDArray[Any]]:
-    """Read all of ``series.npz``; raise `InputError` if it is damaged or has another format version."""
-    return dict(SeriesFile(folder))
-
-
 class SeriesFile(Mapping[str, NDArray[Any]]):
     """The ``series.npz`` of a run folder, each array read on first use. It outlives a replacement of the file.
 

@@ -88,10 +88,11 @@ def robustness(adjacency: ArrayLike) -> Robustness:
 
     Examples
     --------
-    >>> from swarm_consensus.graph.families import complete, twin_cliques
-    >>> robustness(complete(5)).s  # (3, 5)-robust: tolerates two Byzantine nodes
+    >>> robustness(1 - np.eye(5)).s  # the complete graph is (3, 5)-robust: it tolerates two Byzantine nodes
     (5, 5, 5)
-    >>> robustness(twin_cliques(4)).r  # although its vertex connectivity is 4
+    >>> clique, matching = 1 - np.eye(4), np.eye(4)
+    >>> twin_cliques = np.block([[clique, matching], [matching, clique]])
+    >>> robustness(twin_cliques).r  # although its vertex connectivity is 4
     1
     """
     matrix = checked(adjacency)

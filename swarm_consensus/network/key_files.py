@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import re
 import stat
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from hashlib import blake2b
 from pathlib import Path
@@ -166,17 +166,6 @@ class MarkFile:
         """Store the marks atomically."""
         fields = {sender.hex(): f"{epoch} {counter}" for sender, (epoch, counter) in sorted(marks.items())}
         replace_file(self._path, _text("replay marks", fields))
-
-
-def leaks(folder: Path, secrets: Iterable[bytes]) -> list[str]:
-    """Return the files under a folder that contain a secret, raw or in hexadecimal. A run folder must have none."""
-    forms = [form for secret in secrets for form in (secret, secret.hex().encode(), secret.hex().upper().encode())]
-    found = []
-    for path in sorted(each for each in folder.rglob("*") if each.is_file()):
-        data = path.read_bytes()
-        if any(form in data for form in forms):
-            found.append(str(path))
-    return found
 
 
 def _checked(name: str) -> str:

@@ -1,7 +1,7 @@
-"""Merkle trees (RFC 9162), with inclusion proofs for entries and consistency proofs for prefixes.
+"""Merkle trees (RFC 9162), with inclusion proofs for their entries.
 
 Leaves are hashed with the prefix 0x00 and inner nodes with 0x01, so a leaf cannot pass for a node (section 2.1). An
-inclusion proof has at most ceil(log2 n) hashes, a consistency proof one more. Verification never raises.
+inclusion proof has at most ceil(log2 n) hashes. `gossip` verifies them.
 
 References
 ----------
@@ -10,7 +10,7 @@ B. Laurie, E. Messeri, R. Stradling, "Certificate Transparency Version 2.0", RFC
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from hashlib import sha256
 
 from swarm_consensus.errors import SwarmError
@@ -42,7 +42,7 @@ class MerkleTree:
     Examples
     --------
     >>> tree = MerkleTree([b"a", b"b", b"c"])
-    >>> verify_inclusion(2, 3, leaf_hash(b"c"), tree.inclusion(2), tree.root())
+    >>> tree.inclusion(2) == [tree.root(2)]
     True
     """
 
@@ -68,12 +68,6 @@ class MerkleTree:
             self._levels[level] += value
         return index
 
-    def leaf(self, index: int) -> bytes:
-        """Return the hash of an entry; raise `MerkleError` if it does not exist."""
-        if not 0 <= index < len(self):
-            raise MerkleError(f"entry {index} does not exist, must be from 0 to {len(self) - 1}")
-        return self._at(0, index)
-
     def root(self, size: int | None = None) -> bytes:
         """Return the root hash of the first `size` entries (default: all); raise `MerkleError` if there are fewer."""
         size = self._checked(size)
@@ -94,31 +88,6 @@ class MerkleTree:
             else:
                 proof.append(self._hash(begin, middle))
                 begin = middle
-        proof.reverse()
-        return proof
-
-    def consistency(self, size1: int, size2: int | None = None) -> list[bytes]:
-        """Return the proof that the first `size1` entries are a prefix of the first `size2` (section 2.1.4.1).
-
-        Raises `MerkleError` unless 0 <= size1 <= size2 <= the number of entries.
-        """
-        size2 = self._checked(size2)
-        if not 0 <= size1 <= size2:
-            raise MerkleError(f"size1 is {size1}, must be from 0 to {size2}")
-        if size1 in (0, size2):
-            return []
-        proof: list[bytes] = []
-        begin, end, whole = 0, size2, True
-        while end != size1:
-            middle = begin + _split(end - begin)
-            if size1 <= middle:
-                proof.append(self._hash(middle, end))
-                end = middle
-            else:
-                proof.append(self._hash(begin, middle))
-                begin, whole = middle, False
-        if not whole:
-            proof.append(self._hash(begin, end))
         proof.reverse()
         return proof
 
@@ -147,68 +116,3 @@ class MerkleTree:
 def _split(size: int) -> int:
     """Return the largest power of 2 below a size of at least 2."""
     return 1 << ((size - 1).bit_length() - 1)
-
-
-def _is_hash(value: object) -> bool:
-    return isinstance(value, bytes) and len(value) == SIZE
-
-
-def _is_size(value: object) -> bool:
-    return isinstance(value, int) and not isinstance(value, bool) and 0 <= value < 2**63
-
-
-def verify_inclusion(index: int, size: int, leaf_hash: bytes, proof: Sequence[bytes], root: bytes) -> bool:
-    """Return whether a proof shows that a leaf is at `index` in the tree with this root (section 2.1.3.2).
-
-    `index` counts from 0 and `size` is the number of leaves. `proof` is untrusted, and lists the lowest hash first.
-    """
-    if not (_is_size(index) and _is_size(size) and index < size and _are_hashes(proof, (leaf_hash, root))):
-        return False
-    position, last, value = index, size - 1, leaf_hash
-    for part in proof:
-        if last == 0:
-            return False
-        if position & 1 or position == last:
-            value = node_hash(part, value)
-            while not position & 1 and position:
-                position, last = position >> 1, last >> 1
-        else:
-            value = node_hash(value, part)
-        position, last = position >> 1, last >> 1
-    return last == 0 and value == root
-
-
-def verify_consistency(size1: int, size2: int, root1: bytes, root2: bytes, proof: Sequence[bytes]) -> bool:
-    """Return whether an untrusted proof shows that the first tree is a prefix of the second (section 2.1.4.2).
-
-    The empty tree is a prefix of every tree. It needs no proof, and its root must be `EMPTY`.
-    """
-    if not (_is_size(size1) and _is_size(size2) and size1 <= size2 and _are_hashes(proof, (root1, root2))):
-        return False
-    if size1 in (0, size2):
-        return not proof and root1 == (EMPTY if size1 == 0 else root2) and (size2 > 0 or root2 == EMPTY)
-    if not proof:
-        return False
-    path = [root1, *proof] if size1 & (size1 - 1) == 0 else list(proof)
-    position, last = size1 - 1, size2 - 1
-    while position & 1:
-        position, last = position >> 1, last >> 1
-    first = second = path[0]
-    for part in path[1:]:
-        if last == 0:
-            return False
-        if position & 1 or position == last:
-            first, second = node_hash(part, first), node_hash(part, second)
-            while not position & 1 and position:
-                position, last = position >> 1, last >> 1
-        else:
-            second = node_hash(second, part)
-        position, last = position >> 1, last >> 1
-    return last == 0 and first == root1 and second == root2
-
-
-def _are_hashes(proof: object, others: Iterable[object]) -> bool:
-    """Return whether all values are well-formed hashes, and the proof has at most 64 (one per bit of a size)."""
-    if not isinstance(proof, list | tuple) or len(proof) > 64:
-        return False
-    return all(map(_is_hash, proof)) and all(map(_is_hash, others))

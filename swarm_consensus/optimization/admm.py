@@ -129,32 +129,3 @@ def checked_both_ways(adjacency: ArrayLike, nodes: int) -> Array:
     if not is_connected(links):
         raise OptimizationError("adjacency is disconnected, must be connected: each component would converge alone")
     return links
-
-
-def rate_bound(adjacency: ArrayLike, penalty: float, curvature: tuple[float, float]) -> float:
-    r"""Return the proven linear convergence factor per round for alpha = 1/2.
-
-    For any terms with curvature between m > 0 and M, and c = rho/2, the weighted norm of the error in the points and
-    multipliers shrinks by :math:`1/\sqrt{1+\delta}`, where
-
-    .. math::
-
-        \delta = \max_{\mu > 1} \min\Bigl\{ \frac{(\mu-1)\,\lambda_2(L)}{\mu\,\lambda_n(S)},\;
-        \frac{m}{\tfrac c2 \lambda_n(S) + \tfrac{\mu M^2}{2 c \lambda_2(L)}} \Bigr\}.
-
-    L is the Laplacian and S = D + A the signless Laplacian (Shi et al. 2014, theorem 1). Raises `OptimizationError` if
-    m or the penalty is not positive, or the network is disconnected.
-    """
-    least, most = curvature
-    checked_above("least curvature", least)
-    checked_above("penalty", penalty)
-    links = np.asarray(adjacency, dtype=float)
-    degrees = np.diag(links.sum(axis=1))
-    slow = float(np.linalg.eigvalsh(degrees - links)[1])
-    checked_above("algebraic connectivity", slow, 1e-12)
-    wide = float(np.linalg.eigvalsh(degrees + links)[-1])
-    c = 0.5 * penalty
-    factors = 1.0 + np.geomspace(1e-6, 1e6, 2001)
-    first = (factors - 1.0) / factors * slow / wide
-    second = least / (0.5 * c * wide + factors * most**2 / (2.0 * c * slow))
-    return float(1.0 / np.sqrt(1.0 + np.minimum(first, second).max()))

@@ -10,8 +10,8 @@ by Jury's test the method converges if and only if
 
 .. math:: \gamma M < \min\{2,\; (1 + \lambda)^2 / (2 \lambda^2) \text{ for each } \lambda < 0 \text{ of } W\},
 
-so larger steps are rejected. For differing terms this condition is only necessary. `rate_bound` is sufficient, but very
-conservative. The method tolerates no packet loss; over directed or lossy links, use `pursuit`.
+so larger steps are rejected. For differing terms this condition is only necessary. The method tolerates no packet loss;
+over directed or lossy links, use `pursuit`.
 
 References
 ----------
@@ -77,27 +77,3 @@ def run(weights: ArrayLike, terms: Quadratic, first: ArrayLike, rounds: int, siz
         slopes = terms.gradient(point)
         trail = TrackedGradient(point, matrix @ updated(trail, slopes), slopes)
     return trail.point
-
-
-def rate_bound(rho: float, size: float, curvature: tuple[float, float]) -> float:
-    r"""Return the proven asymptotic convergence factor per round. A result of 1 or more proves nothing.
-
-    It is the spectral radius of a matrix that couples three errors: the consensus errors of y and x, and the distance
-    of
-    the mean from the optimum. With curvatures between m and M, and weights with convergence factor rho:
-
-    - :math:`|x^+ - \bar x^+| \le \rho |x - \bar x| + \rho\gamma |y - \bar y|`
-    - :math:`|\bar x^+ - x^*| \le \max(|1 - \gamma m|, |1 - \gamma M|)\, |\bar x - x^*| + \gamma M |x - \bar x|`
-    - :math:`|y^+ - \bar y^+| \le \rho |y - \bar y| + \rho M |x^+ - x|`, where the last norm is at most
-      :math:`(2 + \gamma M) |x - \bar x| + \gamma\rho |y - \bar y| + \gamma M |\bar x - x^*|`.
-    """
-    least, most = curvature
-    g = size
-    matrix = np.array(
-        [
-            [rho + rho**2 * most * g, rho * most * (2.0 + g * most), rho * g * most**2],
-            [rho * g, rho, 0.0],
-            [0.0, g * most, max(abs(1.0 - g * least), abs(1.0 - g * most))],
-        ]
-    )
-    return float(abs(np.linalg.eigvals(matrix)).max())

@@ -51,15 +51,6 @@ def group_secret(swarm: bytes) -> bytes:
     return _seed(swarm, "group", "")
 
 
-def secrets_of(scenario: Scenario) -> list[bytes]:
-    """Return all key material, which must never appear in a recording or a log."""
-    swarm = swarm_of(scenario)
-    found = [_seed(swarm, "robot", name) for name in roster_names(scenario)]
-    found += [_seed(swarm, "operator", each.name) for each in scenario.operators]
-    found.append(_seed(swarm, "fleet", FLEET))
-    return [*found, *(_seed(swarm, "device", name) for name in devices_of(scenario)), group_secret(swarm)]
-
-
 def key_ring(swarm: bytes, names: Sequence[str]) -> tuple[PublicKey, ...]:
     """Return the public keys of robots, in the order of their names."""
     return tuple(simulated_key(swarm, "robot", name).public for name in names)

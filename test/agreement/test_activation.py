@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from swarm_consensus.agreement.activation import Activations, Announce, Whole, answer_of, pack
+from swarm_consensus.agreement.activation import Activations, Announce, Whole, pack
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import sign
 
@@ -18,7 +18,7 @@ def machine() -> Activations:
 
 
 def told(each: Activations, index: int, request: Announce | Whole) -> str:
-    return answer_of(each.apply(index, pack(request)))
+    return msgspec.msgpack.decode(each.apply(index, pack(request)))
 
 
 def test_bundle_activates_at_the_last_robots_report() -> None:
@@ -61,7 +61,7 @@ def test_a_refused_request_changes_nothing(request_: Announce | Whole, words: st
     before = one.snapshot()
     assert words in told(one, 2, request_)
     assert one.snapshot() == before
-    assert "no request" in answer_of(one.apply(3, b"garbage"))
+    assert "no request" in msgspec.msgpack.decode(one.apply(3, b"garbage"))
 
 
 def test_a_snapshot_is_the_whole_state() -> None:

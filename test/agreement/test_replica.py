@@ -16,7 +16,6 @@ from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import Replica
 from swarm_consensus.agreement.sessions import Command, Open, Sessions, pack
-from swarm_consensus.systems.operators.merkle_journal import Journal
 
 CONFIG = members([0, 1, 2])
 
@@ -76,11 +75,11 @@ def test_a_read_sees_what_was_done_before_it(robots: Robots) -> None:
 
 
 def test_the_journal_lies_in_the_same_file(robots: Robots) -> None:
-    head = Journal(robots.disks[0]).append([b"take-off"])
+    robots.disks[0].append_journal([b"take-off"])
     counted(robots, 1)
     robots.stop(0)
     robots.start(0)
-    assert Journal(robots.disks[0]).head() == head
+    assert list(robots.disks[0].journal()) == [b"take-off"]
 
 
 def test_storage_failure_stops_the_replica_before_it_sends() -> None:

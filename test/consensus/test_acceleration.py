@@ -5,10 +5,10 @@ from __future__ import annotations
 import networkx as nx
 import numpy as np
 import pytest
+from neighbourhoods import neighbourhoods
 from networks import adjacency, contraction, distance, metropolis, random_network
 
 from swarm_consensus.consensus import ConsensusError, average, chebyshev, exact, extremes, two_register
-from swarm_consensus.consensus.neighbourhood import neighbourhoods
 
 
 def test_chebyshev_keeps_its_bound_at_every_step_on_100_random_graphs() -> None:

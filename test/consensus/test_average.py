@@ -9,11 +9,11 @@ import numpy as np
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from neighbourhoods import neighbourhoods
 from networks import contraction, distance, metropolis, random_network
 from scipy import sparse
 
 from swarm_consensus.consensus import ConsensusError, average, chebyshev, exact, two_register
-from swarm_consensus.consensus.neighbourhood import neighbourhoods
 
 
 def test_a_single_node_keeps_its_value() -> None:

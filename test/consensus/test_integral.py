@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
+
 import networkx as nx
 import numpy as np
 import pytest
 from networks import adjacency, random_network
 
-from swarm_consensus.consensus import ConsensusError, integral
+from swarm_consensus.consensus import integral
 from swarm_consensus.consensus.integral import Gains
 from swarm_consensus.graph import laplacian
 
@@ -143,9 +145,8 @@ def test_verdicts_agree_with_simulation_on_1000_random_gains(leaky: bool) -> Non
     ],
 )
 def test_gains_are_refused_with_the_inequality_that_fails(gains: Gains, says: str) -> None:
-    with pytest.raises(ConsensusError, match=says):
-        integral.checked_gains(gains, 5.0)
+    assert re.search(says, integral.objection(gains, 5.0))
 
 
 def test_stable_gains_pass() -> None:
-    assert integral.checked_gains(PI, 5.0) is PI
+    assert integral.objection(PI, 5.0) is None

@@ -7,11 +7,11 @@ import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from neighbourhoods import Neighbourhoods, neighbourhoods
 from networks import adjacency
 
 from swarm_consensus.consensus import ConsensusError, average, resilient
 from swarm_consensus.consensus.adversaries import Adversary, Constant, Divider, Oscillating, Ramp, Silent, TwoFaced
-from swarm_consensus.consensus.neighbourhood import Neighbourhoods, neighbourhoods
 
 ONE, FAR = np.ones(1), np.full(1, 50.0)
 

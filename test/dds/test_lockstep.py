@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from leaked_keys import leaks, secrets_of
 from open_site import box, site
 from processes import processes_that_name
 
@@ -18,8 +19,6 @@ from swarm_consensus import Simulation
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Saved
 from swarm_consensus.agreement.storage import Storage
-from swarm_consensus.network import key_files
-from swarm_consensus.scenario.identities import secrets_of
 from swarm_consensus.scenario.reading.find import load
 
 pytestmark = pytest.mark.usefixtures("unrendered_plots")
@@ -130,7 +129,7 @@ def shared(folder: Path, *arguments: str) -> tuple[str, list[Saved]]:
         disk = Storage(folder / "run" / "facts" / f"{robot}.sqlite", robot, members([0]))
         disks.append(disk.load())
         disk.close()
-    assert key_files.leaks(folder, secrets_of(load(folder / "sharing.yaml"))) == []
+    assert leaks(folder, secrets_of(load(folder / "sharing.yaml"))) == []
     return verdict(folder / "run")["metrics"]["trajectory_sha256"], disks
 
 

@@ -19,8 +19,8 @@ from typing import Any
 import pytest
 from dds.lab import Lab, LabError
 from simulator.linearizability import Operation, faulty_keys
+from stored_logs import read_jobs
 
-from swarm_consensus.systems.jobs.outcomes import read_jobs
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 
 HERE = Path(__file__).parent

@@ -20,10 +20,10 @@ import pytest
 import rclpy
 from rclpy.node import Node
 from std_srvs.srv import SetBool
+from stored_logs import read_locks
 
 from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import INTERRUPTED, session
-from swarm_consensus.systems.charging.locks import read_locks
 
 DRIVER = Path(__file__).with_name("driver.py")
 PATIENCE_S = 60  # of wall time, for what takes some seconds at most

@@ -16,7 +16,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.report import connectivity, summary, write_report
-from swarm_consensus.evaluation.series import load_series
+from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.verdict import from_json, to_json
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
@@ -102,7 +102,7 @@ def test_the_page_shows_expectations_events_and_plots_and_escapes_users_text(fol
 
 @pytest.mark.slow
 def test_what_robots_estimate_is_drawn_beside_the_truth(folder: Path) -> None:
-    series = load_series(folder)
+    series = dict(SeriesFile(folder))
     alive = ~np.isnan(series["goal"][-1])
     assert series["lambda2_held"][-1] == 2.0  # c died at 1 s: a link of two is left
     assert series["lambda2_held"][0] == pytest.approx(3.0)  # three in a ring
@@ -183,7 +183,7 @@ def test_no_link_is_drawn_through_a_wall_that_blocks_the_radio() -> None:
 
 @pytest.mark.slow
 def test_only_failed_robots_are_marked(folder: Path) -> None:
-    scenario, series = load(folder / "world.yaml"), load_series(folder)
+    scenario, series = load(folder / "world.yaml"), dict(SeriesFile(folder))
     picture = svg(lambda axes: plots.ground_plan(axes, scenario, series))
     assert ">failed<" in picture
     alive = series | {"goal": np.nan_to_num(series["goal"])}

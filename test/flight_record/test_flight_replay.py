@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from leaked_keys import secrets_of
 from recorded_swarm import RecordedSwarm
 from small_world import small_world
 from support.zoned_world import zoned_world
@@ -30,7 +31,6 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.disks import Disks
-from swarm_consensus.scenario.identities import secrets_of
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.external.component import ExternalControl

@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 from experiments.flight_recorder import Yard, world, yard
+from leaked_keys import leaks
 from support.zoned_world import zone
 
 from swarm_consensus.cli import main
 from swarm_consensus.flight_record import events
 from swarm_consensus.flight_record.reader import FlightSession, read_sessions
-from swarm_consensus.network.key_files import leaks
 
 pytest.importorskip("rclpy")
 from geometry_msgs.msg import PoseStamped, Twist

@@ -7,9 +7,7 @@ from collections.abc import Callable
 import networkx as nx
 import numpy as np
 import pytest
-
-from swarm_consensus.graph import GraphError, is_connected
-from swarm_consensus.graph.families import (
+from graph_families import (
     complete,
     cycle,
     grid,
@@ -19,6 +17,8 @@ from swarm_consensus.graph.families import (
     star,
     twin_cliques,
 )
+
+from swarm_consensus.graph import GraphError, is_connected
 
 SIZED = (path, cycle, star, complete)
 

@@ -10,10 +10,10 @@ import networkx as nx
 import numpy as np
 import pytest
 from drawn import networks, norm
+from graph_families import complete, cycle, grid, path, petersen, random_geometric, star, twin_cliques
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.graph.families import complete, cycle, grid, path, petersen, random_geometric, star, twin_cliques
 from swarm_consensus.graph.weights import fastest, metropolis
 from swarm_consensus.graph.weights.interior import interior_point
 from swarm_consensus.graph.weights.links import Links, connected_links

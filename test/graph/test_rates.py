@@ -2,10 +2,10 @@
 
 import math
 
+import graph_families as families
 import numpy as np
 import pytest
 
-from swarm_consensus.graph import families
 from swarm_consensus.graph.rates import influence, predicted_rate, sampled_rate
 from swarm_consensus.graph.schedule import GraphSchedule, adjacency_of, family_edges, sources_of
 

@@ -9,11 +9,11 @@ from importlib import import_module
 import networkx as nx
 import numpy as np
 import pytest
+from graph_families import complete, cycle, path, petersen, random_geometric, star, twin_cliques
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.graph import GraphError, robustness
-from swarm_consensus.graph.families import complete, cycle, path, petersen, random_geometric, star, twin_cliques
 from swarm_consensus.graph.robustness import EXACT_UP_TO
 
 

@@ -6,11 +6,11 @@ import math
 
 import numpy as np
 import pytest
+from graph_families import complete, cycle, path, petersen, random_geometric, star
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.graph import GraphError, algebraic_connectivity
-from swarm_consensus.graph.families import complete, cycle, path, petersen, random_geometric, star
 from swarm_consensus.graph.weights import max_degree, metropolis
 from swarm_consensus.graph.weights.spectrum import RULES, best_added_link, convergence, spectrum
 

@@ -9,11 +9,11 @@ from importlib import import_module
 import numpy as np
 import pytest
 from drawn import networks, norm
+from graph_families import cycle, path, star
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.graph import GraphError
-from swarm_consensus.graph.families import cycle, path, star
 from swarm_consensus.graph.weights import best_constant, fastest, local_degree, max_degree, metropolis
 
 RULES = (max_degree, best_constant, local_degree, metropolis, fastest)
@@ -98,7 +98,7 @@ def test_graphs_that_cannot_average_are_rejected(rule: Rule, links: np.ndarray, 
         rule(links)
 
 
-@pytest.mark.parametrize("name", ["weights.rules", "weights.fastest", "families", "robustness"])
+@pytest.mark.parametrize("name", ["weights.rules", "weights.fastest", "robustness"])
 def test_examples_in_the_documentation(name: str) -> None:
     result = doctest.testmod(import_module(f"swarm_consensus.graph.{name}"))
     assert result.attempted

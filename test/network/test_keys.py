@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from leaked_keys import leaks
 
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import KEY, SEED, KeyFault, PrivateKey, PublicKey, shared_verification
@@ -262,7 +263,7 @@ def test_secrets_are_found_where_they_do_not_belong(tmp_path: Path) -> None:
     (tmp_path / "clean.txt").write_text("nothing")
     (tmp_path / "deep" / "raw.mcap").write_bytes(b"..." + seed)
     (tmp_path / "log.txt").write_text(f"seed {seed.hex()}")
-    found = key_files.leaks(tmp_path, [seed])
+    found = leaks(tmp_path, [seed])
     assert [Path(path).name for path in found] == ["raw.mcap", "log.txt"]
 
 

@@ -6,6 +6,7 @@ import networkx as nx
 import numpy as np
 import pytest
 from problems import best, network, relative_error, ring, squares
+from rate_bounds import admm_rate_bound
 
 from swarm_consensus.optimization import admm
 from swarm_consensus.optimization.checks import OptimizationError
@@ -51,7 +52,7 @@ def test_any_start_leads_to_the_same_point() -> None:
 def test_the_error_falls_no_slower_than_the_bound(seed: int) -> None:
     rng = np.random.default_rng(seed)
     links, terms = network(rng, 8), squares(rng, 8, 2, rows=6)
-    bound = admm.rate_bound(links, 1.0, terms.curvature())
+    bound = admm_rate_bound(links, 1.0, terms.curvature())
     assert 0.0 < bound < 1.0
     errors = [
         relative_error(admm.run(links, terms.prox, np.zeros((8, 2)), rounds, 1.0, relaxation=0.5), best(terms))

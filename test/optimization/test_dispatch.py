@@ -5,10 +5,11 @@ from __future__ import annotations
 import cvxpy as cp
 import numpy as np
 import pytest
+from central_dispatch import dispatch
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.optimization.dispatch import DispatchError, dispatch
+from swarm_consensus.optimization.dispatch import DispatchError
 
 
 def test_one_unit_gives_all() -> None:

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from problems import best, network, relative_error, ring, squares
+from rate_bounds import tracking_rate_bound
 from scipy.linalg import block_diag
 
 from swarm_consensus.graph.weights import fastest, metropolis
@@ -121,7 +122,7 @@ def test_the_proven_rate_of_tracking_is_kept() -> None:
     weights = 0.9 * weights + 0.1 * np.eye(6)
     rho = float(abs(np.linalg.eigvalsh(weights - 1 / 6)).max())
     size = 0.05 / terms.curvature()[1]
-    bound = tracking.rate_bound(rho, size, terms.curvature())
+    bound = tracking_rate_bound(rho, size, terms.curvature())
     assert bound < 1.0
     errors = [relative_error(tracking.run(weights, terms, np.zeros((6, 2)), k, size), best(terms)) for k in (50, 250)]
     assert (errors[1] / errors[0]) ** (1 / 200) <= bound

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
+from central_dispatch import dispatch
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from problems import network, ring
 
 from swarm_consensus.optimization.charging import Charging
 from swarm_consensus.optimization.checks import OptimizationError
-from swarm_consensus.optimization.dispatch import DispatchError, dispatch
+from swarm_consensus.optimization.dispatch import DispatchError
 from swarm_consensus.optimization.exchange import Exchange
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings
 from swarm_consensus.optimization.price import Unit, dispatched, settings_for, share

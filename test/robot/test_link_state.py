@@ -8,13 +8,13 @@ from collections.abc import Sequence
 import numpy as np
 import pytest
 from experiments.lambda2 import EPOCH, EVERY, GRAPHS, LOST_AFTER, Network, hear, said
+from graph_families import cycle, path, random_geometric
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec import Raw
 from msgspec.structs import astuple, replace
 
 from swarm_consensus.graph import algebraic_connectivity
-from swarm_consensus.graph.families import cycle, path, random_geometric
 from swarm_consensus.network.decoded_frame import wants_note
 from swarm_consensus.network.frame import ROOM as FRAME_ROOM
 from swarm_consensus.network.frame import Frame, LinkClaim, LinkClaims, messages_of, pack_ids, packed

@@ -70,12 +70,6 @@ def read_scan(data: bytes) -> GazeboScan:
     return GazeboScan(_time(_part(found.get(1, b""), 1)), found.get(2, b"").decode(), numbers[:3], numbers[3:], layer)
 
 
-def read_contacts(data: bytes) -> set[str]:
-    """Return the names of all models in a gz.msgs.Contacts."""
-    collisions = (_part(contact, side) for contact in _parts(data, 2) for side in (2, 3))
-    return {_part(collision, 3).decode().partition("::")[0] for collision in collisions}
-
-
 def write_twist(forward: float, yaw_rate: float) -> bytes:
     """Encode a gz.msgs.Twist in m/s and rad/s, or a stop if either is not finite.
 

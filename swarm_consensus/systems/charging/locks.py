@@ -20,10 +20,9 @@ from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.agreement.skipping import note_skipped
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
-from swarm_consensus.systems.shared_log.reading import SharedLog, name_of, read_latest
+from swarm_consensus.systems.shared_log.reading import SharedLog, name_of
 
 ENDS: dict[type, str] = {GiveBack: "returned", Reclaim: "lease over"}
 LOCK = "lock "  # prefix of an application lock's name, since a dock may have the same name
@@ -103,20 +102,6 @@ class Locks:
     tenures: tuple[Tenure, ...]  # sorted by token, docks before locks
     queues: Mapping[str, Place]  # as of the last committed entry
     since: int  # index of the oldest available entry
-
-
-def read_locks(folder: str | Path, robot: str | None = None) -> Locks:
-    """Read the permits from the committed log of a run folder; with squads, from the log of `robot`'s squad.
-
-    Raises
-    ------
-    InputError
-        If `folder` is not a run folder, or its world has neither permits nor locks.
-    StorageError
-        If a robot's file is corrupt.
-    """
-    log = read_latest(folder, robot)
-    return locks_of(log, load(Path(folder) / "world.yaml"), folder)
 
 
 def locks_of(log: SharedLog, scenario: Scenario, where: str | Path) -> Locks:

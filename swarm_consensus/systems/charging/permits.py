@@ -16,7 +16,6 @@ from swarm_consensus.agreement.semaphore import (
     PermitGrant,
     Place,
     Semaphores,
-    deadlocked,
     who_yields,
 )
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
@@ -86,11 +85,6 @@ class DockPermits(LeaseClient):
         Every robot derives the same victim from the log, so the deadlocked robots need no further agreement.
         """
         return who_yields(self._docks) == self._own
-
-    @property
-    def stuck(self) -> frozenset[int]:
-        """The deadlocked robots, which wait for each other until one releases its permits."""
-        return deadlocked(self._docks)
 
     def _wants(self, queue: str) -> bool | None:
         return None if self.wanted is None else queue in self.wanted

@@ -10,25 +10,8 @@ from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import JobState, Triggers, second_of
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.systems.shared_log.reading import SharedLog, read_latest, when
+from swarm_consensus.systems.shared_log.reading import SharedLog, when
 from swarm_consensus.systems.shared_log.schema import Job as JobOrders
-
-
-def read_jobs(folder: str | Path, robot: str | None = None) -> tuple[SharedLog, dict[str, tuple[str, JobState]]]:
-    """Return the log of a run folder, and each job's schedule and committed state.
-
-    With squads, the log is that of `robot`'s squad, or else of the first squad.
-
-    Raises
-    ------
-    InputError
-        If `folder` is not a run folder, or its world has no jobs.
-    StorageError
-        If a robot's file is corrupt.
-    """
-    log = read_latest(folder, robot)
-    return log, jobs_of(log, load(Path(folder) / "world.yaml"), folder)
 
 
 def jobs_of(log: SharedLog, scenario: Scenario, where: str | Path) -> dict[str, tuple[str, JobState]]:

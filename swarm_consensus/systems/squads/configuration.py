@@ -94,11 +94,6 @@ def _parts(links: Links, robots: Collection[int]) -> list[set[int]]:
     return found
 
 
-def is_whole(links: Links, robots: Collection[int]) -> bool:
-    """Return whether the subgraph of `robots` is connected."""
-    return len(_parts(links, robots)) == 1
-
-
 def farther(links: Links, squads: tuple[tuple[int, ...], ...]) -> int:
     """Return the rounded ratio of the network's diameter to the largest diameter of a squad, at least 1."""
     return _farther(links.tobytes(), len(links), squads)

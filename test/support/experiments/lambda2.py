@@ -9,8 +9,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 import numpy as np
+from graph_families import cycle, grid, path, random_geometric, star, twin_cliques
 
-from swarm_consensus.graph.families import cycle, grid, path, random_geometric, star, twin_cliques
 from swarm_consensus.network.decoded_frame import DecodedFrame, wants_note
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
 from swarm_consensus.robot.peers.link_state import LinkState

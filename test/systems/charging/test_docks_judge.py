@@ -8,6 +8,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from stored_logs import read_locks
 
 from swarm_consensus.agreement.lease import Holder, TokenGate
 from swarm_consensus.agreement.machines import LOCKS
@@ -27,7 +28,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.refit import with_duration
 from swarm_consensus.systems.charging import permits
 from swarm_consensus.systems.charging.charging_task import ChargingPlanner
-from swarm_consensus.systems.charging.locks import locks_of, read_locks, tenures_table
+from swarm_consensus.systems.charging.locks import locks_of, tenures_table
 from swarm_consensus.systems.shared_log.reading import SharedLog
 
 pytestmark = pytest.mark.usefixtures("unrendered_plots")

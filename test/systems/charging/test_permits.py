@@ -16,7 +16,7 @@ from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.agreement.semaphore import Semaphores
+from swarm_consensus.agreement.semaphore import Semaphores, deadlocked
 from swarm_consensus.network.frame import Parcels
 from swarm_consensus.systems.charging import permits
 from swarm_consensus.systems.charging.docks import DockConfig, DockModel
@@ -193,7 +193,7 @@ def test_deadlock_persists_without_a_victim(monkeypatch: pytest.MonkeyPatch) -> 
     swarm = Swarm()
     had, _ = opposite(swarm, 500)
     assert not {(1, "b"), (2, "a")} & had
-    assert swarm.permits(0).stuck == {1, 2}  # and everybody knows
+    assert deadlocked(swarm.permits(0)._docks) == {1, 2}  # and everybody knows
 
 
 @pytest.mark.release

@@ -12,7 +12,7 @@ import numpy as np
 import pytest
 from swarm_consensus.run.run import run
 
-from swarm_consensus.evaluation.series import load_series
+from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
@@ -149,7 +149,7 @@ def test_the_report_draws_each_quantity_and_says_who_lies(folder: Path) -> None:
 
 @pytest.mark.slow
 def test_the_series_hold_values_spread_and_truth(folder: Path) -> None:
-    series = load_series(folder)
+    series = dict(SeriesFile(folder))
     assert series["value_load"].shape == (20, 3, 1)
     assert series["value_load"][0, :, 0].tolist() == [1.0, 3.0, 50.0]
     assert series["spread_load"][0] == 2.0

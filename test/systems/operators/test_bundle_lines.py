@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from swarm_consensus.agreement.activation import Activations, Announce, Whole, answer_of, pack
+from swarm_consensus.agreement.activation import Activations, Announce, Whole, pack
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import Manifest, sign
 from swarm_consensus.robot.identity import Person
@@ -26,7 +26,7 @@ class Log:
 
     def told(self, request: Announce | Whole) -> str:
         self.index += 1
-        return answer_of(self.bundles.apply(self.index, pack(request)))
+        return msgspec.msgpack.decode(self.bundles.apply(self.index, pack(request)))
 
     @property
     def lines(self) -> list[JournalLine]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from leaked_keys import leaks, secrets_of
 from swarm_consensus.run.run import run
 
 from swarm_consensus.agreement.folder_disk import open_disk
@@ -16,11 +17,10 @@ from swarm_consensus.agreement.sessions import Command
 from swarm_consensus.agreement.sessions import pack as pack_command
 from swarm_consensus.cli import main
 from swarm_consensus.network import key_files
-from swarm_consensus.network.key_files import leaks
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.identity import Person
 from swarm_consensus.run.options import Options
-from swarm_consensus.scenario.identities import secrets_of, simulated_key, swarm_of
+from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.audit_log import AuditLog, fault
 from swarm_consensus.systems.operators.commands import Commands, bring

@@ -11,6 +11,7 @@ import msgspec
 import numpy as np
 import pytest
 from rich.console import Console
+from stored_logs import read_jobs
 
 from swarm_consensus.agreement.folder_disk import FOLDER
 from swarm_consensus.agreement.raft.membership import members
@@ -27,7 +28,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table, read_jobs
+from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table
 from swarm_consensus.systems.operators.journal import flaw, journal_table, rulings_table
 from swarm_consensus.systems.operators.station import Seal
 from swarm_consensus.systems.shared_log.live import Call, believed, call, check, log_of, refusals, standing

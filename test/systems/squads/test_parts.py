@@ -17,11 +17,12 @@ from swarm_consensus.agreement.semaphore import Ask, Semaphores
 from swarm_consensus.agreement.semaphore import pack as pack_permit
 from swarm_consensus.agreement.trigger import Begin, Triggers
 from swarm_consensus.agreement.trigger import pack as pack_job
+from swarm_consensus.graph import is_connected
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.network.mesh_parts import UNKNOWN
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.squads.barriers import Barriers, Close, Plea, SquadReport, pack
-from swarm_consensus.systems.squads.configuration import LEAST, farther, form_squads, is_whole
+from swarm_consensus.systems.squads.configuration import LEAST, farther, form_squads
 from swarm_consensus.systems.squads.global_state import EPOCH, TERM, GlobalState, SquadConfig, Title
 from swarm_consensus.systems.squads.ledger import Adopt, Mark, OwnJobs, OwnPermits, SquadLedger, Summary
 from swarm_consensus.systems.squads.ledger import pack as pack_mark
@@ -43,8 +44,8 @@ def test_squads_partition_the_robots_and_are_connected(seed: int, count: int, si
     squads = form_squads(places, links, size)
     assert sorted(robot for squad in squads for robot in squad) == list(range(count))
     assert min(map(len, squads)) >= LEAST
-    if is_whole(links, range(count)):
-        assert all(is_whole(links, squad) for squad in squads)
+    if is_connected(links):
+        assert all(is_connected(links[np.ix_(squad, squad)]) for squad in squads)
 
 
 def test_groups_that_stand_apart_are_squads() -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 import yaml
+from stored_logs import read_jobs
 
 from swarm_consensus.cli import main
 from swarm_consensus.evaluation.monitor import Monitor
@@ -19,7 +20,6 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.jobs.outcomes import read_jobs
 from swarm_consensus.systems.shared_log.reading import read_log
 from swarm_consensus.systems.squads.judge import SquadsJudge
 from swarm_consensus.utilities.arrays import Array

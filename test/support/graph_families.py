@@ -1,4 +1,4 @@
-"""Standard graphs with known spectrum and robustness, for tests, examples and comparisons.
+"""Standard graphs with known spectrum and robustness, for tests and benchmarks.
 
 Every function returns a symmetric 0/1 adjacency matrix of shape (n, n) with a zero diagonal. Sizes count nodes.
 """
@@ -14,15 +14,7 @@ _DRAWS = 200  # attempts to draw a connected random graph
 
 
 def path(count: int) -> Array:
-    """Return the path graph.
-
-    Examples
-    --------
-    >>> path(3)
-    array([[0., 1., 0.],
-           [1., 0., 1.],
-           [0., 1., 0.]])
-    """
+    """Return the path graph."""
     _at_least(0, count=count)
     return np.eye(count, k=1) + np.eye(count, k=-1)
 
@@ -65,8 +57,7 @@ def twin_cliques(size: int) -> Array:
     """Return two complete graphs joined by a perfect matching: highly connected, but only 1-robust.
 
     With ``size`` 4 this is the standard counterexample of resilient consensus. Its vertex connectivity is 4, but a
-    filter
-    that discards the largest and smallest value splits it, because each node has only one neighbour in the other
+    filter that discards the largest and smallest value splits it, because each node has only one neighbour in the other
     clique.
     """
     whole = complete(size)
