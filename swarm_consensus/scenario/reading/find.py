@@ -138,3 +138,10 @@ def _names(folder: Path) -> list[str]:
         return [entry.name for entry in folder.iterdir()]
     except OSError:
         return []
+
+
+def load_run_world(folder: Path) -> Scenario:
+    """Return the world that a run has stored in its folder; raise `InputError` if that is no run folder."""
+    if not (folder / "world.yaml").is_file():
+        raise InputError([f"{folder}: no run folder, world.yaml is missing"])
+    return load(folder / "world.yaml")

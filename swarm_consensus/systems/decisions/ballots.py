@@ -19,7 +19,7 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.folder_disk import FOLDER, FolderDisk, why_empty
 from swarm_consensus.agreement.quorum import byzantine_quorum
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.find import load_run_world
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import question_of, ring_of
 from swarm_consensus.systems.decisions.decisions import file_of, read_ballot
@@ -47,9 +47,7 @@ def read_decisions(folder: str | Path) -> list[Row]:
         If a robot's file is corrupt.
     """
     folder = Path(folder)
-    if not (folder / "world.yaml").is_file():
-        raise InputError([f"{folder}: no run folder, world.yaml is missing"])
-    scenario = load(folder / "world.yaml")
+    scenario = load_run_world(folder)
     names = robot_names(scenario)
     if not scenario.decisions:
         raise InputError(

@@ -7,7 +7,7 @@ reply is final if the log has ruled on the request; any other reply is provision
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -145,11 +145,7 @@ class _Radio:
 
     def _done(self, _: int) -> bytes | None:
         """Impersonate the executor and report that the job a robot is attempting is already done."""
-        for robot in sorted(self._newest):
-            try:
-                frame = decode(inside(self._newest[robot]))
-            except FrameError:
-                continue
+        for frame in self._newest_frames():
             for effort in map(read_effort, notes_of(frame, JOBS)):
                 if effort is not None:
                     what = effort.attempt
@@ -159,17 +155,22 @@ class _Radio:
     def _grant(self, _: int) -> bytes | None:
         """Impersonate a dock and grant the claim of a randomly chosen robot."""
         asked = []
-        for robot in sorted(self._newest):
-            try:
-                frame = decode(inside(self._newest[robot]))
-            except FrameError:
-                continue
+        for frame in self._newest_frames():
             asked += [found for found in map(read_note, notes_of(frame, CLAIM)) if found is not None]
         if not asked:
             return None
         dock, what = asked[int(self._rng.integers(len(asked)))]
         free = (Held(),) * what.place
         return self._voice(pack_answer(dock, (*free, Held(what.version + 1, what.asked, what.robot))))
+
+    def _newest_frames(self) -> Iterator[Frame]:
+        """Yield the last frame that was heard from each robot, if it can be decoded."""
+        for robot in sorted(self._newest):
+            try:
+                frame = decode(inside(self._newest[robot]))
+            except FrameError:
+                continue
+            yield frame
 
     def _random_latest(self) -> bytes | None:
         if not self._newest:

@@ -21,7 +21,7 @@ from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
-from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.find import load, load_run_world
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.operators.audit_log import (
     checkpoint_after,
@@ -316,9 +316,7 @@ def _signer(file: Path, keys: Path | None, given: str) -> tuple[PublicKey, bytes
 
 
 def _files(folder: Path) -> tuple[Scenario, list[Path]]:
-    if not (folder / "world.yaml").is_file():
-        raise InputError([f"{folder}: no run folder, world.yaml is missing"])
-    scenario = load(folder / "world.yaml")
+    scenario = load_run_world(folder)
     files = [folder / FOLDER / f"{name}.sqlite" for name in roster_names(scenario)]
     files = [file for file in files if file.is_file()]
     if not scenario.operators or scenario.agreement is None:

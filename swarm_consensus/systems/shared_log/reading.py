@@ -25,7 +25,7 @@ from swarm_consensus.agreement.renumbering import NOBODY
 from swarm_consensus.agreement.sessions import Command, Machine, Open, Sessions
 from swarm_consensus.agreement.skipping import note_skipped, read_failure
 from swarm_consensus.errors import InputError, nearest, try_decode
-from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.find import load_run_world
 from swarm_consensus.scenario.registry import SHIPPED, shipped
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
@@ -171,9 +171,7 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
         If a robot's file is corrupt.
     """
     folder = Path(folder)
-    if not (folder / "world.yaml").is_file():
-        raise InputError([f"{folder}: no run folder, world.yaml is missing"])
-    scenario = load(folder / "world.yaml")
+    scenario = load_run_world(folder)
     names = tuple(roster_names(scenario))
     if scenario.agreement is None:
         raise InputError(
