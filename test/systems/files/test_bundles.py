@@ -240,7 +240,7 @@ def test_invalid_manifest_is_rejected_with_a_reason(manifest: Manifest, words: s
     robot.take_note(1, offered(manifest))
     assert robot.status(NAMES) is None
     assert words in "; ".join(robot.refusals.values())
-    assert words in activation.answer_of(
+    assert words in msgspec.msgpack.decode(
         convoy.machines[0].apply(1, activation.pack(activation.Announce(manifest, (0,))))
     )
     assert convoy.run().digests() == {digest_of(DATA)}  # the true one all the same
