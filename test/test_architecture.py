@@ -42,7 +42,6 @@ TRANSPORTS = ("swarm_consensus.agreement.member", "swarm_consensus.agreement.wri
 OPTIONAL = (
     "agreement.byzantine",
     "consensus",
-    "graph.families",
     "graph.robustness",
     "graph.weights",
     "motion.batch",
@@ -145,7 +144,7 @@ def optional_imports(source: str) -> list[str]:
     ("source", "is_allowed"),
     [
         ("from swarm_consensus.graph import components, robustness", True),
-        ("from swarm_consensus.graph import families", False),
+        ("from swarm_consensus.graph import weights", False),
         ("from swarm_consensus.graph.robustness import robustness", False),
         ("from swarm_consensus import consensus", False),
         ("def late():\n    import swarm_consensus.systems.squads.schema", False),

@@ -21,7 +21,7 @@ from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
-from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.reading.find import load, load_run_world
 from swarm_consensus.scenario.roster import roster_names
 from swarm_consensus.systems.operators.audit_log import (
     checkpoint_after,
@@ -277,7 +277,8 @@ def _truncated(chains: Mapping[Path, Chain]) -> dict[Path, str]:
     for file, lines in by_file.items():
         if longest is not None and (fewer := counts[longest] - counts[file]):
             why = "the robot was disconnected, or the end is missing"
-            found[file] = f"ends {fewer} ruling{'s' * (fewer > 1)} before that of {longest.stem}: {why}"
+            noun = "rulings" if fewer > 1 else "ruling"
+            found[file] = f"ends {fewer} {noun} before that of {longest.stem}: {why}"
         elif counts[file] == len(lines) and (lacking := gaps(log, file.stem, lines)):
             found[file] = f"lacks the ruling of entry {lacking[0]}, which is committed in its log"
     return found
@@ -315,9 +316,7 @@ def _signer(file: Path, keys: Path | None, given: str) -> tuple[PublicKey, bytes
 
 
 def _files(folder: Path) -> tuple[Scenario, list[Path]]:
-    if not (folder / "world.yaml").is_file():
-        raise InputError([f"{folder}: no run folder, world.yaml is missing"])
-    scenario = load(folder / "world.yaml")
+    scenario = load_run_world(folder)
     files = [folder / FOLDER / f"{name}.sqlite" for name in roster_names(scenario)]
     files = [file for file in files if file.is_file()]
     if not scenario.operators or scenario.agreement is None:
