@@ -103,7 +103,7 @@ def driven(world: World, physics: Physics, braking: float) -> Result:
             time += simulation.period if time or math.dist(here, START) >= 0.1 else 0.0
             gap = min(gap, np.linalg.norm(world.cylinders - here, axis=1).min() - CYLINDER - VEHICLE["radius_m"])
             if time:  # the bound B of assumption A1' in docs/specification/collisions.md
-                chosen = agent.parts.shield.filter.margin.bound
+                chosen = agent.parts.shield.walls.margin.bound
                 bound = max(chosen, chosen + (bound - chosen) * decay)
                 ends = np.array([agent.parts.shield.tail, agent.parts.shield.setpoint])[:, :2]
                 error = max(error, distance_to_segment(here, *ends) / bound)

@@ -37,6 +37,7 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run_record import RunRecord
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.maps.occupancy import read_cells
 from swarm_consensus.scenario.maps.outlines import polygons_of, without_holes
@@ -186,7 +187,7 @@ def seen_apart(content: dict[str, Any], seed: int) -> tuple[float, str]:
     loop, record = TickLoop(engine, disks=disks), RunRecord(options, engine, disks)
     area, awaited = ScannedArea(engine.scenario, engine.robots), set(range(len(engine.robots)))
     engine.observers.append(SimpleNamespace(observe=lambda path: None, record=area.look))
-    rules = [rule for agent in loop.agents if (rule := agent.parts.shield.filter.teammates) is not None]
+    rules = [rule for agent in loop.agents if (rule := agent.parts.shield.filter.find(TeammateRule)) is not None]
     heard, unheard = np.zeros(len(rules)), 0.0  # s: when each was last in contact, and the longest time without
     while awaited and not engine.done:
         states = [each.status for each in loop.step()]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from enum import Enum
+from enum import StrEnum
 from typing import Final, Literal, TypeAlias
 
 import msgspec
@@ -55,7 +55,7 @@ class Limit(msgspec.Struct, frozen=True):
 UNSEEN: Final = Limit("unseen", name="unseen space")
 
 
-class SpeedRule(str, Enum):
+class SpeedRule(StrEnum):
     """The rule that sets a rover's speed limit below its own."""
 
     NONE = ""

@@ -59,7 +59,7 @@ def test_the_controller_drives_most_of_the_way_and_has_no_goal_while_its_robot_w
     def is_done():
         nonlocal longest
         for row, (agent, output) in enumerate(zip(run.loop.agents, run.outputs, strict=True)):
-            controller, speed = agent.parts.controller, abs(output.command.linear[0])
+            controller, speed = agent.parts.intents.controller, abs(output.command.linear[0])
             driven[controller.goal and controller.goal.action] += 0.1 * speed
             standing[row] = standing[row] + 0.1 if controller.follows_path and speed < 0.02 else 0.0
             longest = max(longest, standing[row])
@@ -119,9 +119,9 @@ def test_the_speed_limit_is_that_of_the_zone_and_never_above_the_controllers_own
     ]
     run = SiteRun(orders=0, zones=zones, mission={"behaviour": "go_to", "goals_m": {"r0": [4.5, 0]}})
     run.until(lambda: run.position[0] > -1.0)
-    assert run.agent.parts.controller.speed_limit == SLOW
+    assert run.agent.parts.intents.controller.speed_limit == SLOW
     run.until(lambda: run.position[0] > 2.5)
-    assert run.agent.parts.controller.speed_limit == 0.0
+    assert run.agent.parts.intents.controller.speed_limit == 0.0
 
 
 def test_a_robot_without_its_controller_stops_and_hands_its_task_over():

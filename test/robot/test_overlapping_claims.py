@@ -11,6 +11,7 @@ from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.territory import ClaimStage
 
 RATE, ASKED = 10, 30  # Hz; the tick of all requests
@@ -50,7 +51,7 @@ def test_a_claim_is_drawn_again_as_soon_as_a_lower_index_overlaps_it(count: int)
     made: list[dict[int, int]] = [{} for _ in range(count)]  # by robot and number of the claim: its tick
     for _ in range(ASKED + 5 * RATE):
         loop.step()
-        entries = [agent.parts.shield.territories.own for agent in loop.agents]
+        entries = [agent.parts.shield.filter.get(Territories).own for agent in loop.agents]
         for entry in filter(None, entries):
             made[entry.robot].setdefault(entry.number, entry.tick)
     assert [entry.stage for entry in entries] == [ClaimStage.HELD] * count

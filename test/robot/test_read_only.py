@@ -22,6 +22,7 @@ from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.config import SafetyConfig
+from swarm_consensus.safety.rules.territories.rule import Territories
 
 GIVEN = {}
 
@@ -113,7 +114,7 @@ def _attribute(value, name):
 
 def leaks(agent) -> list[str]:
     state = state_of(agent.parts.shield)
-    assert {id(agent.parts.shield.territories), id(agent.parts.neighbours.lease)} <= state.keys()
+    assert {id(agent.parts.shield.filter.get(Territories)), id(agent.parts.neighbours.lease)} <= state.keys()
     return [path for path, value in reachable(GIVEN, "", {}) if id(value) in state]
 
 
@@ -122,7 +123,7 @@ def test_system_reaches_no_writable_part_of_the_shield(agent):
 
 
 def test_search_for_writable_parts_finds_one_that_is_handed_out(agent):
-    GIVEN["leak"] = partial(print, agent.parts.shield.territories)
+    GIVEN["leak"] = partial(print, agent.parts.shield.filter.get(Territories))
     assert "['leak'].args[0]" in leaks(agent)
 
 
@@ -184,7 +185,12 @@ def test_system_cannot_write_the_files_on_which_guarantees_rest(agent, name):
 def test_every_method_that_a_view_offers_exists(agent):
     parts = agent.parts
     objects = [parts.orders, parts.geofence, parts.planner, parts.guidance.progress, parts.admission.fleet]
-    objects += [parts.neighbours, parts.neighbours.places, parts.neighbours.margins, parts.shield.territories]
+    objects += [
+        parts.neighbours,
+        parts.neighbours.places,
+        parts.neighbours.margins,
+        parts.shield.filter.get(Territories),
+    ]
     classes = {type(each).__name__: each for each in objects}
     assert all(
         callable(getattr(classes[kind], name)) for kind, names in read_only._METHODS.items() for name in names.split()

@@ -58,7 +58,7 @@ def test_simulated_motor_keeps_its_last_goal_too():
 @pytest.mark.parametrize(("forward", "turn"), [(0.22, 0.0), (-0.2, 1.0), (0.1, -2.0), (0.0, 2.84)])
 def test_gate_slows_a_command_down_to_the_wheel_limit(forward, turn):
     scenario = world("turtlebot3", ALONE)
-    gate = CommandGate(agent_configs(scenario, placed(scenario))[0])
+    gate = CommandGate(agent_configs(scenario, placed(scenario))[0], [])
     gate.open(0)
     share = gate.share((forward, 0.0, 0.0), turn, 0)
     assert share * (abs(forward) + 0.08 * abs(turn)) == pytest.approx(0.209)

@@ -96,7 +96,7 @@ def test_a_stop_cancels_the_goal_even_before_its_acceptance(is_accepted):
     run.until(lambda: run.action, 10.0)
     run.wait(0.5 * is_accepted)
     if not is_accepted:
-        run.agent.parts.controller.goal = None
+        run.agent.parts.intents.controller.goal = None
         run.agent.client.follow()
     run.agent.halt()
     run.wait(0.5)

@@ -10,6 +10,7 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, Trail, Trails, pack_ids
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
@@ -35,9 +36,11 @@ class LoneShield:
         self.peers = PeerTable(self.config, 0)
         self.disk_works = True
         self.territories = Territories(self.config, self.peers, (), lambda _: lambda: self.disk_works)
-        self.shield = Shield(self.config, self.peers, self.territories)
+        self.shield = Shield(self.config, self.peers)
+        self.shield.filter.add(self.territories)
         self.is_mute = False  # the others report that they have never heard it
         self.silent = None  # the robots that they report silent, with their last signs of life
+        self.scans = []  # that arrive in each tick
         self.tick = 0
         here = tuple(self.config.start.tolist())
         self.shield.reset(here, here if self.config.vehicle.trails else None, None)
@@ -59,7 +62,9 @@ class LoneShield:
             self.tick += 1
             for robot in range(1, len(self.config.roster)) if heard is None else heard:
                 self.hear(robot)
-            self.shield.observe(self.tick, self.shield.setpoint)
+            vehicle = Measurement(self.tick, self.shield.setpoint)
+            vehicle.scans = self.scans
+            self.shield.observe(vehicle)
             self.shield.supervise(True, None)
             self.shield.step(MotionRequest(velocity), None, SetpointFollower())
         return float(np.linalg.norm(np.subtract(self.shield.setpoint, before)))

@@ -138,8 +138,8 @@ def test_rover_never_moves_without_its_lease():
     robot = LoneShield()
     robot.run(1)
     robot.run(2 * robot.config.lost_after, heard=())
-    robot.shield.land(False, 0.0, True)
-    robot.shield.blind_landing.spare = 1.0
+    robot.shield.descend(False, 0.0, True)
+    robot.shield.blind.spare = 1.0
     assert robot.run(10, SOUTH, heard=()) == 0.0
 
 

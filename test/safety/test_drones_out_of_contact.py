@@ -12,6 +12,7 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, Trail, Trails, message_in
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -36,7 +37,7 @@ def put(shield, point):
 
 
 def step(shield, tick, velocity):
-    shield.observe(tick, shield.setpoint)
+    shield.observe(Measurement(tick, shield.setpoint))
     shield.supervise(tick > 3, None)
     shield.step(MotionRequest(tuple(map(float, velocity))), None, SetpointFollower())
 
@@ -118,7 +119,7 @@ def sorties_of_two(seed):
             if down[robot] and robot == 0 and tick > 5 and rng.random() < 0.003:
                 shield = shields[0] = Shield(shield.config, PeerTable(shield.config, tick))  # noqa: PLW2901
             if down[robot]:
-                shield.occupy(x, y, 0.15, 3.0, False)
+                shield.reset((x, y, 0.15), (x, y, 3.0), STILL)
             step(shield, tick, (0.5, 0.0, 0.0))
         for shield, other, is_received in zip(shields, shields[::-1], works, strict=True):
             peers, robot = shield.peers, other.config.index

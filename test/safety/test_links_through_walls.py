@@ -15,9 +15,10 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.network.walls import unmapped_range, wall_ranges
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.experiment import parse_values
-from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.rules.sight import Sight, links
+from swarm_consensus.safety.shield import Shield
 from swarm_consensus.scenario.checks.site import unmapped_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -65,7 +66,8 @@ def excess(seed: int) -> tuple[float, int]:
     control = {"lost_after_s": 60}
     scenario = parse_values(walled(walls, heads[:, :2].tolist(), ("rover", "jackal")[seed % 2], control=control))
     configs = agent_configs(scenario, place(scenario, rng))
-    tables, filters = [PeerTable(each, 0) for each in configs], [SafetyFilter(each) for each in configs]
+    tables = [PeerTable(each, 0) for each in configs]
+    filters = [Shield(config, peers).filter for config, peers in zip(configs, tables, strict=True)]
     vehicle, period, loss = configs[0].vehicle, configs[0].period, rng.choice([0.0, 0.5, 0.9])
     tails, past, most, crossed = heads.copy(), [], -math.inf, 0
     for tick in range(100):
@@ -78,10 +80,10 @@ def excess(seed: int) -> tuple[float, int]:
                 peers._learn(1 - i, sent, *past[sent][0][1 - i].tolist(), 0.0)
                 peers.places.trail(1 - i, *past[sent][1][1 - i].tolist())
             head, tail = tuple(heads[i].tolist()), tuple(tails[i].tolist()) if vehicle.trails else None
-            shield.observe(head, head, tail)
             peers.view_from(head, tick, tail)
+            shield.observe(Measurement(tick, head))
             away = (heads[i] - heads[1 - i])[:2]
-            heads[i, :2] += period * let_through(shield.limits(peers), 2.0 * (wishes[i] + away / np.hypot(*away)))
+            heads[i, :2] += period * let_through(shield.constraints(), 2.0 * (wishes[i] + away / np.hypot(*away)))
             tails[i] = pursued(tails[i], heads[i], vehicle.lag, vehicle.braking, period) if tail else heads[i]
         ends = np.stack((heads, tails))[..., :2]
         gaps = shapely.distance(shapely.MultiPoint(ends.reshape(-1, 2)).convex_hull, walls)

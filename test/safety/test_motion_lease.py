@@ -21,6 +21,7 @@ from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.lease import Echo, Lease
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -78,7 +79,7 @@ def farthest_out(seed, is_fast=False):
         for to, frame in arriving.pop(tick, ()):
             shields[to].peers.update(frame)
         for shield in shields:
-            shield.observe(tick, shield.setpoint)
+            shield.observe(Measurement(tick, shield.setpoint))
             shield.supervise(tick > 3, None)
             shield.step(MotionRequest((20.0 if is_fast else 0.5, 0.0, 0.0)), None, SetpointFollower())
         for sender, shield in enumerate(shields):
@@ -140,7 +141,7 @@ def beside_a_mute_robot(seed, kind=Shield):
     slack, moved = math.inf, 0.0
     for tick in range(200):
         for robot, shield in enumerate(shields):
-            shield.observe(tick, shield.setpoint)
+            shield.observe(Measurement(tick, shield.setpoint))
             shield.supervise(tick > 3, None)
             x, y, _ = np.subtract(shields[(mute + (robot == mute)) % 3].setpoint, shield.setpoint)
             angle = math.atan2(y, x) + (turn[robot] if tick // 25 % 2 or robot == mute else 0.0)
@@ -259,7 +260,7 @@ def test_the_lease_works_for_robot_indices_beyond_64_bits():
             for frame in frames[: 70 if tick < 3 else 69]:  # then the last robot is mute
                 if frame.sender != shield.config.index:
                     shield.peers.update(frame)
-            shield.observe(tick, shield.setpoint)
+            shield.observe(Measurement(tick, shield.setpoint))
             shield.supervise(True, None)
         frames = [frame_of(shield, tick, rng, relays=True) for shield in shields]
     assert [shield.cut_off and shield.cut_off.text for shield in shields] == [None] * 69 + ["not heard by r0"]

@@ -19,6 +19,7 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.rules.rovers.teammates.promised_areas import TOPIC, PromisedArea, PromisedAreas
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -130,7 +131,9 @@ def test_a_robot_at_a_stop_in_a_dead_spot_does_not_slow_a_teammate_that_is_far_a
     until(sim, lambda state: state.positions[0, 0] > 4.2)
     left, peers = sim.state.time, sim._loop.agents[1].neighbours
     until(sim, left + 12.0)  # its last state counts for 10 s
-    assert math.isinf(peers.pairing.reach(0, peers.liveness.tick)[1])
+    assert math.isinf(
+        sim._loop.agents[1].parts.shield.filter.get(TeammateRule).pairing.reach(0, peers.liveness.tick)[1]
+    )
     assert sim.state.status[1].speed_rule is SpeedRule.NONE
     until(sim, lambda state: state.positions[0, 0] < -3.5)
     assert sim.state.time < left + 40.0  # the promise would have lasted for over 50 s
@@ -151,7 +154,7 @@ def test_a_robot_whose_way_is_closed_gives_up_the_area_that_it_has_promised():
         **OPERATED,
     )
     sim = Simulation(world)
-    areas = sim._loop.agents[0].neighbours.pairing.areas
+    areas = sim._loop.agents[0].parts.shield.filter.get(TeammateRule).pairing.areas
     until(sim, lambda _: areas.own is not None and areas.own.area is not None)
     assert areas.own.area.north < 2.7
     until(sim, lambda state: state.positions[0, 0] > 6.5)

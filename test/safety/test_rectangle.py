@@ -20,6 +20,7 @@ from swarm_consensus.safety.limits import UNSEEN
 from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE, BodyShape, Travel, corners_at
 from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.rules.rovers.rule import RoverRule
 from swarm_consensus.safety.rules.scans.outline import SCAN
 from swarm_consensus.simulation.physics.inertia import RoverResponse
 
@@ -73,7 +74,7 @@ def test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it() -> None:
         agent.tick(TickInput(tick, odometry, ()))
     assert 0.0 < agent.gated(VelocityCommand(np.zeros(3), 1.0), 9).yaw_rate <= 0.25
     assert agent.gated(VelocityCommand(np.array((1.0, 0.0, 0.0)), 0.0), 9).linear[0] == pytest.approx(0.3)
-    momentum = agent.parts.shield.filter.body.momentum
+    momentum = agent.parts.shield.filter.get(RoverRule).body.momentum
     assert momentum.travel(0.0, 0.0).forward == pytest.approx(agent.config.vehicle.stopping(0.3))
 
 

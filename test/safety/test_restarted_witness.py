@@ -13,6 +13,7 @@ from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.safety.lease import Echo
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rule import Measurement
 
 UNLINKED = {"redundancy": 0}
 
@@ -103,7 +104,7 @@ def test_robot_passes_a_lost_one_only_on_a_quorum_without_doubt(doubts):
     for _ in range(40):
         robot.tick += 1
         robot.hear(1, messages=(echo(3, {2: 1}, robot.tick, doubts),))
-        robot.shield.observe(robot.tick, robot.shield.setpoint)
+        robot.shield.observe(Measurement(robot.tick, robot.shield.setpoint))
         robot.shield.supervise(True, None)
     assert robot.peers.is_stationary(2) == (doubts == ())
     hold = robot.shield.cut_off

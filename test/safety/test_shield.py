@@ -22,6 +22,7 @@ from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.rl.episode import NoShield
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import ALONE, ActiveStop
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -44,7 +45,7 @@ def shield_of(config):
 
 
 def step(shield, tick, request, stop=None, follower=None, admitted=True, barred=None):
-    shield.observe(tick, shield.setpoint)
+    shield.observe(Measurement(tick, shield.setpoint))
     shield.supervise(admitted, barred)
     return shield.step(request, stop, follower or SetpointFollower())
 
@@ -69,7 +70,7 @@ def test_no_request_breaks_the_speed_limit_or_the_fence(config, proposed):
     for tick in range(100):
         velocity, straight, share, bound = proposed[tick * len(proposed) // 100]
         before = shield.setpoint
-        shield.observe(tick, before)
+        shield.observe(Measurement(tick, before))
         shield.supervise(True, None)
         shield.constraints().add(-1.0, 0.0, 0.0, 0.0, bound, "a system that pushes east")
         shield.step(MotionRequest(velocity, straight), None, Eager(share))

@@ -136,7 +136,7 @@ def test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region
     robot = drone()
     robot.run(1)
     robot.run(2 * robot.config.lost_after, heard=())
-    robot.shield.land(False, 0.0, True)
+    robot.shield.descend(False, 0.0, True)
     longest = 2 * robot.config.max_age * robot.config.period * robot.config.roster[0].speed
     assert 0.0 < robot.run(40, EAST, heard=()) <= min(longest, 0.866 * robot.peers.margins.contact[1])
     assert robot.run(10, (0.0, 0.0, 1.0), heard=()) == 0.0
@@ -145,9 +145,9 @@ def test_a_drone_that_must_land_without_a_radio_descends_and_stays_in_the_region
 
 def test_a_drone_leaves_its_column_only_after_a_quorum_has_heard_a_later_state():
     robot = drone()
-    robot.shield.occupy(0.0, 0.0, robot.config.roster[0].height, 4.0, False)
+    robot.shield.reset((0.0, 0.0, robot.config.roster[0].height), (0.0, 0.0, 4.0), STILL)
     robot.run(1)
-    robot.shield.leave_column(4.0)
+    robot.shield.take_over(4.0)
     assert robot.run(2, EAST, heard=()) == 0.0
     assert robot.shield.cut_off is None
     assert robot.run(2, EAST) > 0.0
@@ -163,9 +163,10 @@ def seeing(**changes):
 def test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown(ahead, age, moves):
     robot, angles = seeing(), np.linspace(-math.pi, math.pi, 360, endpoint=False)
     scan = Scan(0, 0.0, np.where(np.abs(angles) < 1.0, ahead, 5.0), angle_min=-math.pi, angle_increment=math.tau / 360)
+    robot.scans = [scan]
     robot.run(1)
-    robot.shield.filter.see(0, [scan], robot.peers.here, None, False)
-    robot.shield.filter.see(age, [], robot.peers.here, None, False)
+    robot.scans = []
+    robot.run(age)
     assert (robot.run(5, EAST) > 0.01) == moves
 
 

@@ -15,9 +15,12 @@ from two_halls import box
 from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.rules.rovers.teammates.floor import GAP, TeammateFloor
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlaces, may_be_cleared
 from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.scans.rule import ScanRule
 from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -38,9 +41,13 @@ class GatedRover:
 
     def __init__(self, config, walls):
         self.config, self.walls = config, walls
-        self.peers, self.filter = PeerTable(config, 0), SafetyFilter(config)
-        self.rule = self.filter.teammates
-        self.gate = CommandGate(config, None, self.rule)
+        self.peers = PeerTable(config, 0)
+        self.filter = SafetyFilter(config, self.peers)
+        self.scans = ScanRule(self.filter)
+        self.filter.add(self.scans)
+        self.rule = TeammateRule(self.filter)
+        self.filter.add(self.rule)
+        self.gate = CommandGate(config, [self.rule])
         self.response = RoverResponse(config.vehicle, STEP)
         self.position = complex(*config.start[:2])
         self.heading = cmath.phase(-self.position)
@@ -56,11 +63,15 @@ class GatedRover:
         fan.add_discs(np.array([other]), np.array([RADIUS]))
         self.peers.view_from(here, tick, here)
         scan = Scan(0, PERIOD * tick + self.ahead, fan.ranges, here, 0.0, -math.pi, math.tau / 360)
-        self.filter.see(tick, [scan] * scans, self.peers.here, None, False)
-        self.filter.follow_teammates(self.peers, abs(self.response.velocity[0]), True)
+        self.see(tick, [scan] * scans, self.response.velocity[0])
         self.gate.open(tick)
         self.command = 5.0 * self.gate.let_through((5.0, 0.0, 0.0), 0.0, tick)
         self.expires = PERIOD * (tick + 1) + self.config.vehicle.silence
+
+    def see(self, tick, scans, speed):
+        vehicle = Measurement(tick, None)
+        vehicle.scans, vehicle.forward = scans, speed
+        self.filter.observe(vehicle)
 
     def advance(self, time):
         way, _ = self.response.advance(self.command * (time < self.expires - 1e-9), 0.0)
@@ -209,8 +220,7 @@ def sweep_past(rover, tick, start, velocity, is_timed, order):
     here = (rover.position.real, rover.position.imag, 0.125)
     scan = Scan(0, PERIOD * tick - 0.2 + stamp, ranges, here, 0.0, -math.pi, math.tau / 360, time_increment=step)
     rover.peers.view_from(here, tick, here)
-    rover.filter.see(tick, [scan], rover.peers.here, None, False)
-    rover.filter.follow_teammates(rover.peers, 0.0, True)
+    rover.see(tick, [scan], 0.0)
     return abs(centres).max()
 
 
@@ -272,7 +282,7 @@ def scanned_hall(seed):
     walls = [box(-9, -2.2, 9, -2), box(-9, 2.5, 9, 2.7), box(2, -2, 3, rng.uniform(-1.5, 1.0))]
     rover = rovers([[rng.uniform(-4, 0), rng.uniform(-0.5, 1.0)], [20, 20]], walls=walls)[0]
     rover.tick(0, complex(rng.uniform(-8, -5), rng.uniform(-1, 1)))
-    return rover.rule, rover.config.vehicle, rover.filter.perception.views
+    return rover.rule, rover.config.vehicle, rover.scans.perception.views
 
 
 @pytest.mark.parametrize("seed", range(4))

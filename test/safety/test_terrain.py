@@ -145,7 +145,7 @@ def test_landing_drone_passes_the_floor_only_vertically():
     own = lone(grid(lambda x, _: 0.2 * x, BOUNDS), (20, 0, 12))
     own.run(40, DOWN)
     assert own.shield.setpoint[2] > 4.0 + LEAST
-    own.shield.filter.keep(None, (-math.inf, 30.0))
+    own.shield.filter.confine(None, (-math.inf, 30.0))
     own.run(10, (9.0, 0.0, -9.0))
     assert own.shield.setpoint[:2] == (20.0, 0.0)
     assert own.shield.setpoint[2] < 4.0 + LEAST

@@ -27,6 +27,7 @@ from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.rules.territories.table import TerritoryTable
 from swarm_consensus.safety.territory import CORNERS, ClaimStage, Territory, rings_of
 from swarm_consensus.scenario.configuration import agent_configs
@@ -270,7 +271,7 @@ def test_the_territory_of_a_failed_robot_stays_closed_across_restarts_until_an_o
         orders.change(dataclasses.replace(orders.task, goal=np.add(goal, [0, 2 * offset, 0])), None)
     assert territory.shape.contains(shapely.Point(goal[:2]))
     assert not run.until(lambda: territory.shape.intersects(shapely.multipoints(run.places[1:])), APART_S)
-    territories = run.loop.agents[2].parts.shield.territories
+    territories = run.loop.agents[2].parts.shield.filter.get(Territories)
     assert not territories.revoke(0, territory.number + 1)
     assert territories.revoke(0, territory.number)
     assert run.until(lambda: run.is_at(1, goal[:2]), 40)

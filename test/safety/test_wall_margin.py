@@ -22,6 +22,7 @@ from swarm_consensus.safety.clearances import CLEARANCE
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.obstacles import Prism, fence_corners
+from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
@@ -60,19 +61,20 @@ def least_gap(model: VehicleModel, believed: VehicleModel, seed: int) -> float:
     The robot plans with the `believed` model. Its odometry shows no error, so the monitor does not help.
     """
     rng, config = np.random.default_rng(seed), config_of(believed)
-    safety, neighbours, traits = SafetyFilter(config), Neighbours(config, boot=0), Traits(believed)
+    neighbours, traits = Neighbours(config, boot=0), Traits(believed)
+    safety = SafetyFilter(config, neighbours)
     head = tail = np.array([-0.7, 0.0, 0.0])
     speeds, bounds = (model.creep_speed, model.speed), (model.creep_reach, model.tracking)
     error, least, course = model.creep_reach, math.inf, 0.0
     for tick in range(200):
         if tick % 50 == 0:
             course = rng.uniform(-math.pi, math.pi)
-        safety.observe(spatial(tail), spatial(head), spatial(tail))
         neighbours.view_from(spatial(head), tick, spatial(tail))
-        result = safety.limits(neighbours).nearest(model.speed * math.cos(course), model.speed * math.sin(course), 0.0)
+        safety.observe(Measurement(tick, spatial(tail)))
+        result = safety.constraints().nearest(model.speed * math.cos(course), model.speed * math.sin(course), 0.0)
         assert result.feasible
         moves, here = (result.x, result.y, 0.0), spatial(head)
-        share = admitted_share(traits, here, here, moves, math.atan2(result.y, result.x), PERIOD, safety.margin)
+        share = admitted_share(traits, here, here, moves, math.atan2(result.y, result.x), PERIOD, safety.walls.margin)
         now = float(np.interp(share * math.hypot(*moves), speeds, bounds))
         error = max(now, now + (error - now) * math.exp(-PERIOD / model.settling))
         head = head + PERIOD * share * np.array(moves)

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 import shapely
 from experiments.rectangles import BLIND, NarrowSite
+from gate_rules import OnlyCommands
 
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.clearances import turning_clearance
@@ -38,7 +39,7 @@ class GatedRover:
         self.config: AgentConfig = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
         self.polygons = [each.polygon_m for each in scenario.obstacles]
         self.rule = BodyRule(self.config, turning_clearance(self.config), uses_passages=True)
-        self.gate = CommandGate(self.config, self.rule)
+        self.gate = CommandGate(self.config, [OnlyCommands(self.rule)])
         self._body = BodyShape(self.config.vehicle, covers_scanners=False)
         self.corridor: ApproachCorridor | None = None
         self.response = RoverResponse(self.config.vehicle, STEP)

@@ -117,7 +117,7 @@ class ControlledAgent(Agent):
         pose = None if odometry is None else (*odometry.position[:2].tolist(), heading_of(odometry.orientation))
         self._reports.append(self._step(pose))
         output = super().tick(tick_input, report=report)
-        goal = self.parts.controller.goal
+        goal = self.parts.intents.controller.goal
         if goal is not self.goal:
             self.goal, self.run = goal, goal and pose and self.begin(goal, pose)
         return output
@@ -141,7 +141,7 @@ class ControlledAgent(Agent):
         run = self.run
         if run is None or pose is None or self.unavailable:
             return ControllerReport(unavailable=self.unavailable)
-        run.limit = self.parts.controller.speed_limit
+        run.limit = self.parts.intents.controller.speed_limit
         forward, _, turn = self.command(pose)
         self.run = None if run.has_ended else run
         result = result_of(self.goal, run.outcome) if run.has_ended else None

@@ -49,5 +49,5 @@ class SiteRun:
     @property
     def action(self):
         """What the first robot asks of its controller; None if nothing."""
-        goal = self.agent.parts.controller.goal
+        goal = self.agent.parts.intents.controller.goal
         return goal and goal.action

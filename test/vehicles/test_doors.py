@@ -138,7 +138,7 @@ class Hasty(WallMargin):
 
 def hasty(config: AgentConfig, **parts: Any) -> Agent:
     agent = Veering(config, **parts)
-    agent.parts.shield.filter.margin = Hasty(config.vehicle, config.period)
+    agent.parts.shield.walls.margin = Hasty(config.vehicle, config.period)
     return agent
 
 

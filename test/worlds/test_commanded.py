@@ -138,7 +138,7 @@ class Hasty(Arming):
 
 def hasty(config: AgentConfig, **parts: object) -> Agent:
     agent = Agent(config, **parts)  # type: ignore[arg-type]
-    agent.parts.sortie._arming = Hasty(config)
+    agent.parts.life._arming = Hasty(config)
     return agent
 
 
@@ -161,7 +161,7 @@ SHORT = (("duration_s: 90", "duration_s: 45"), *((f"at_s: {each}", "at_s: 44") f
 def unwalled(config: AgentConfig, **parts: object) -> Agent:
     """Make a mutant that enters the geofence but has no constraint to keep it inside, and does not turn back."""
     agent = Agent(config, **parts)  # type: ignore[arg-type]
-    agent.parts.shield.filter.keep = lambda *_: None  # type: ignore[method-assign]
+    agent.parts.shield.filter.confine = lambda *_: None  # type: ignore[method-assign]
     geofence, look = agent.parts.geofence, agent.parts.geofence.look
     geofence.look = lambda *ends: look(*ends) if geofence.outside else None  # type: ignore[method-assign]
     return agent

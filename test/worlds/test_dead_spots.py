@@ -11,6 +11,7 @@ from two_halls import OPERATED, arrive, box, until
 from swarm_consensus import Simulation
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.simulation import scanners
 from swarm_consensus.systems.tasks.model.status import TaskStatus
@@ -28,7 +29,7 @@ def time_to_arrive(world):
 
 
 def paired(sim, robot):
-    return sim._loop.agents[robot].neighbours.pairing.paired
+    return sim._loop.agents[robot].parts.shield.filter.get(TeammateRule).pairing.paired
 
 
 def with_base(goal, **keys):
@@ -209,7 +210,7 @@ def test_a_robot_that_is_declared_away_may_still_hide_but_one_that_has_shut_down
     until(sim, 12.0)
     robot = sim._loop.agents[0].parts
     assert robot.admission.fleet.is_gone(2)
-    assert (robot.shield.filter.teammates.nearest is not None) == counts
+    assert (robot.shield.filter.get(TeammateRule).nearest is not None) == counts
 
 
 def test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again():
@@ -223,7 +224,7 @@ def test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitte
     until(sim, lambda state: state.positions[2, 0] > -3.5)
     robot = sim._loop.agents[1].parts
     assert robot.admission.fleet.is_gone(2)
-    assert robot.shield.filter.teammates.pace < JACKAL["speed_m_s"]
+    assert robot.shield.filter.get(TeammateRule).pace < JACKAL["speed_m_s"]
 
 
 @pytest.mark.release
@@ -236,7 +237,7 @@ def test_a_robot_in_a_dead_spot_allows_for_one_that_was_added_meanwhile():
     until(sim, lambda state: state.positions[2, 0] > -3.5)
     robot = sim._loop.agents[1]
     assert len(robot.config.roster) == 2
-    assert robot.parts.shield.filter.teammates.pace < JACKAL["speed_m_s"]
+    assert robot.parts.shield.filter.get(TeammateRule).pace < JACKAL["speed_m_s"]
 
 
 def test_a_delivery_in_a_dead_spot_outlasts_its_lease_and_is_reported_on_the_next_contact():

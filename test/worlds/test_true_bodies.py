@@ -16,6 +16,7 @@ from swarm_consensus import Simulation
 from swarm_consensus.rovers.docking import _course_error
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.rules.rovers.clearances import uses_passages
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.scenario.checks.places import station_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.models import model_of
@@ -339,7 +340,7 @@ def test_robots_allow_for_a_retired_robot_that_never_heard_of_it_and_is_a_quorum
     sim = played(world)
     robot = sim._loop.agents[1].parts
     assert robot.admission.fleet.is_revoked(0)
-    assert robot.shield.filter.teammates.nearest is not None
+    assert robot.shield.filter.get(TeammateRule).nearest is not None
 
 
 @pytest.mark.slow

@@ -23,7 +23,6 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Closed, Limit
 from swarm_consensus.safety.reasons import ActiveStop
 from swarm_consensus.safety.shield import MotionRequest, SetpointFollower, ShieldStep
-from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.utilities.arrays import spatial
 
 
@@ -47,8 +46,11 @@ class PlainShield(NoShield):
                 into.add(
                     x, y, z, 0.0, slower * max(peers.margins.max_length[robot] - distance, 0.0), Limit("link", robot)
                 )
-        self.filter.keep_on_site(into, RobotPlace(own.x, own.y, own.z))
-        self.filter.keep_in_band(into, own.z)
+        tail = own.u, own.v, own.w
+        own.u, own.v, own.w = own.x, own.y, own.z  # the classic constraints know only the setpoint
+        self.walls.constrain(into)
+        own.u, own.v, own.w = tail
+        self.filter.altitude.constrain(into)
         return into
 
 

@@ -32,6 +32,7 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.safety.rules.territories.border import footprint
 from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.safety.territory import ClaimStage
+from swarm_consensus.territories.extension import TerritoryExtension
 
 FLEETS = (("rover",), ("jackal",), ("turtlebot", "rover"), ("multirotor",), ("rover", "multirotor"))
 _RATE, _DURATION_S, _APART_S = 10, 24.0, 25.0
@@ -61,7 +62,8 @@ class Roam:
 
 def make_requests(agent: Agent, rng: np.random.Generator, now: Any) -> None:
     """Stand in for `ExcursionControl`: claim, narrow and release at random, without regard for the others."""
-    territories, clearance = agent.parts.shield.territories, footprint(agent.config.roster[agent.config.index])
+    territories = agent.parts.shield.filter.get(Territories)
+    clearance = footprint(agent.config.roster[agent.config.index])
     own, (x, y, _) = territories.own, now.here.numbers
     if rng.random() < 0.1 and (own is None or own.stage is not ClaimStage.HELD):
         way = np.array(agent.decision.desired[:2]) + rng.normal(0.0, 0.02, 2)
@@ -123,7 +125,9 @@ def _agents(seed: int) -> Callable[..., Agent]:
     def make(config: AgentConfig, **rest: Any) -> Agent:
         agent = Agent(replace(config, apart=_APART_S), **rest)
         if seed % 3:
-            agent.parts.excursions.observe = partial(make_requests, agent, np.random.default_rng([seed, config.index]))
+            agent.parts.find(TerritoryExtension).excursions.observe = partial(
+                make_requests, agent, np.random.default_rng([seed, config.index])
+            )
         return agent
 
     disks, boot = defaultdict(MemoryDisk), SlowDisks(0.1, make) if seed % 2 else make
@@ -132,7 +136,9 @@ def _agents(seed: int) -> Callable[..., Agent]:
 
 def _problem(loop: TickLoop, bodies: np.ndarray, result: ExcursionResult) -> str:
     """Judge one tick. A territory counts from when its holder has stored the grant, also while that robot is off."""
-    stored = [agent.parts.shield.territories.table.entries.get(robot) for robot, agent in enumerate(loop.agents)]
+    stored = [
+        agent.parts.shield.filter.get(Territories).table.entries.get(robot) for robot, agent in enumerate(loop.agents)
+    ]
     held = [entry for entry in stored if entry is not None and entry.stage is ClaimStage.HELD]
     for first, second in combinations(held, 2):
         if first.shape.intersects(second.shape):
@@ -162,7 +168,9 @@ def random_run(seed: int, mutant: str = "") -> ExcursionResult:
             loop.step()
             bodies = engine.world.truth().position
             seen |= {
-                (own.robot, own.number, own.stage) for each in loop.agents if (own := each.parts.shield.territories.own)
+                (own.robot, own.number, own.stage)
+                for each in loop.agents
+                if (own := each.parts.shield.filter.get(Territories).own)
             }
             if problem := "contact" if engine.world.contacts else _problem(loop, bodies, result):
                 result.problems.append(f"{problem} at {tick / _RATE:.1f} s")

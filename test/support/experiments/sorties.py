@@ -260,7 +260,7 @@ class IgnoresColumns(Agent):
     """Lands in place and never leaves another drone's landing column, as in version 0.2.0."""
 
     def act(self, *, report: bool = True) -> TickOutput:
-        self.parts.guidance.giving_way.cause = None
+        self.parts.intents.urgent = None
         return super().act(report=report)
 
 

@@ -21,8 +21,10 @@ from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.vehicle import VEHICLES
+from swarm_consensus.safety.rules.scans.perception import Perception
 from swarm_consensus.safety.rules.scans.scan import Scan, cleaned
 from swarm_consensus.safety.vehicle import ScannerModel
+from swarm_consensus.scanners.witness import ScanWitness
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
@@ -80,5 +82,7 @@ def alarms(config: AgentConfig, frame: str, count: int, seed: int = 0) -> tuple[
         pose, check = VehiclePose(Odometry(0, np.array(position), turn, np.zeros(3), np.zeros(3))), StartCheck(config)
         scan = cleaned(Scan(0, 0.0, ranges, position, faces, -math.pi, step, SCANNER.min_range, SCANNER.range), SCANNER)
         blind += bool(check.place_fault(pose))
-        seeing += bool(check.fault(pose, Neighbours(config, 0), (scan,)))
+        perception = Perception(config, 0.0)
+        perception.newest = (scan,)
+        seeing += check.fault(pose, Neighbours(config, 0), ScanWitness(config, perception)) is not None
     return blind, seeing

@@ -25,6 +25,7 @@ from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.loading import examine
 from swarm_consensus.systems.shared_log.component import LogComponent
@@ -120,7 +121,7 @@ def test_a_single_rover_that_does_not_hear_the_computer_is_out_of_contact() -> N
     control, faults = {"separation": "scanner"}, [{"robot": "office", "crash_s": 2}]
     loop = started(vehicles=LIDAR, robots=robots, control=control, mission=STANDING, faults=faults)
     run_until(loop, lambda: loop.engine.time >= 2.0 + 3.0)  # longer than twice `max_age_s`
-    assert not loop.agents[0].parts.shield.filter.teammates.contact.is_in_contact
+    assert not loop.agents[0].parts.shield.filter.get(TeammateRule).contact.is_in_contact
 
 
 @pytest.mark.slow
@@ -129,8 +130,8 @@ def test_a_rover_with_a_scanner_is_in_contact_with_the_computer_and_does_not_slo
     loop = started(vehicles=LIDAR, robots=robots, control={"separation": "scanner"}, mission=STANDING)
     run_until(loop, lambda: loop.engine.time >= 5.0)  # longer than a state is kept
     agent = loop.agents[0]
-    assert agent.parts.shield.filter.teammates.contact.is_in_contact
-    assert agent.parts.shield.filter.teammates.limit == math.inf
+    assert agent.parts.shield.filter.get(TeammateRule).contact.is_in_contact
+    assert agent.parts.shield.filter.get(TeammateRule).limit == math.inf
     assert agent.neighbours.lost == ()
 
 

@@ -28,6 +28,7 @@ from swarm_consensus.network.kinds import SITE
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.disk import SITE_FILE
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.site_updates import simulated
@@ -272,7 +273,7 @@ def test_a_robot_that_crashes_and_restarts_unheard_trusts_its_walls(starts):
     sim.step()
     sim._engine.switch_on(2)
     until(sim, sim.state.time + 1.0)
-    assert not sim._loop.agents[2].parts.shield.filter.teammates.doubts_site
+    assert not sim._loop.agents[2].parts.shield.filter.get(TeammateRule).doubts_site
 
 
 @pytest.mark.slow
@@ -282,7 +283,7 @@ def test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_w
     settle(sim, sim.update_site(world | WALL))
 
     def doubts():
-        return sim._loop.agents[2].parts.shield.filter.teammates.doubts_site
+        return sim._loop.agents[2].parts.shield.filter.get(TeammateRule).doubts_site
 
     sim._engine.switch_on(2)
     sim.step()

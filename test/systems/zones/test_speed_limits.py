@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 from engines import BULLET, MUJOCO
+from gate_rules import OnlyCommands
 from two_halls import arrive, box, halls, judged, report, until
 
 from swarm_consensus import Simulation
@@ -16,7 +17,8 @@ from swarm_consensus.safety.config import Zone
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.speed_limits import NearLimit, SpeedLimits
-from swarm_consensus.safety.rules.rovers.zones import ZoneRule
+from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
+from swarm_consensus.safety.rules.rovers.zones import ZoneMap
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.simulation.physics.inertia import RoverResponse
@@ -35,7 +37,7 @@ def entering(vehicle, limit, start, heading, steer, knows_heading, fails_at=math
     momentum = Momentum(vehicle, PERIOD) if knows_heading else None
     rule, response = SpeedLimits(vehicle, vehicle.speed, PERIOD, momentum), RoverResponse(vehicle, STEP)
     config = SimpleNamespace(vehicle=vehicle, index=0, roster=[vehicle])
-    gate, x, command, track = CommandGate(config, zones=rule), start, (0.0, 0.0), []
+    gate, x, command, track = CommandGate(config, [OnlyCommands(rule)]), start, (0.0, 0.0), []
     for tick in range(120):
         if tick < fails_at:
             rule.observe([NearLimit(limit, -x, 0.0)] * (-x < rule.reach))
@@ -90,14 +92,14 @@ def test_a_rover_that_turns_towards_a_zone_at_full_speed_has_slowed_down(forward
 def test_the_gate_brakes_a_vehicle_that_its_own_commands_have_made_too_fast() -> None:
     sim = Simulation(halls([[-6, 0]], [[6, 0]], zones=[SLOW], vehicles={"cart": HEAVY}))
     until(sim, lambda state: state.velocities[0, 0] > 0.6)
-    limits = sim._loop.agents[0].parts.shield.zones.speed_limits
+    limits = sim._loop.agents[0].parts.shield.filter.get(ZoneRule).zones.speed_limits
     limits.observe([NearLimit(0.25, 0.0, 0.0)])
     assert limits.allowed(1.0, 0.0) == 0.0
 
 
 def test_the_gate_applies_a_limit_for_the_body_to_the_corners_of_a_turning_rectangle() -> None:
     vehicle = replace(rover(), footprint=(0.9, 0.6))
-    gate = CommandGate(SimpleNamespace(vehicle=vehicle, index=0, roster=[vehicle]))
+    gate = CommandGate(SimpleNamespace(vehicle=vehicle, index=0, roster=[vehicle]), [])
     gate.open(0, body_speed=0.2)
     assert vehicle.fastest_point(0.0, gate.share((0.0, 0.0, 0.0), 1.0, 0)) == pytest.approx(0.2)
 
@@ -138,7 +140,7 @@ def test_the_gate_limits_a_command_from_any_controller() -> None:
 
 def test_a_reported_position_error_widens_every_zone() -> None:
     vehicle, corners = VehicleModel("rover", 0.3, 1.0, 0.1, 0.0, 1.0, 0.1), tuple(map(tuple, box(0, -5, 2, 5)))
-    rule, own = ZoneRule((Zone("slow", corners, speed=0.25),), vehicle, 1.0, 0.1, 3.0), RobotPlace(-2.0, 0.0, 0.0)
+    rule, own = ZoneMap((Zone("slow", corners, speed=0.25),), vehicle, 1.0, 0.1, 3.0), RobotPlace(-2.0, 0.0, 0.0)
     rule.observe(own, None, 0.0)
     assert (rule.speed_limits.allowed(1.0, 0.0), rule.touched) == (math.inf, set())
     rule.observe(own, None, 1.7)  # the body may reach 0.1 m into the zone

@@ -101,13 +101,10 @@ class RoverRule(Rule):
             walls.margin.update(0.0)
 
     def let_through(self, linear: Vector, yaw_rate: float, share: float) -> float:
-        if not self.body.is_checking:
-            return share
-        checked: float = self.body.share(share * linear[0], share * yaw_rate)
-        return share * checked
+        return self.body.let_through(linear, yaw_rate, share)
 
     def note_command(self, linear: Vector, yaw_rate: float, share: float) -> None:
-        self.body.momentum.note(share * linear[0], share * yaw_rate)
+        self.body.note_command(linear, yaw_rate, share)
 
     def reported_speed(self) -> float:
         return self.body.speed if self.body.creeps else math.inf

@@ -20,6 +20,7 @@ from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
@@ -250,7 +251,7 @@ class WindyDay(SurveyDay):
 
 
 def _holds_territory(loop: TickLoop, robot: int) -> bool:
-    return loop.agents[robot].parts.shield.territories.holds
+    return loop.agents[robot].parts.shield.filter.get(Territories).holds
 
 
 def _is_pad_taken(engine: Engine, robot: int, pad: Array) -> bool:

@@ -13,6 +13,7 @@ from swarm_consensus import Simulation
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
+from swarm_consensus.safety.rules.territories.rule import Territories
 from swarm_consensus.systems.tasks.component import TasksComponent
 from swarm_consensus.systems.tasks.surveys.evaluation.overlap import OverlapGrid
 
@@ -64,7 +65,7 @@ class Day:
         return self.loop.agents[robot].part(TasksComponent).board
 
     def holds(self, robot):
-        return self.loop.agents[robot].parts.shield.territories.holds
+        return self.loop.agents[robot].parts.shield.filter.get(Territories).holds
 
     def is_down(self, *robots):
         return not any(self.engine.autopilots[robot].airborne for robot in robots)

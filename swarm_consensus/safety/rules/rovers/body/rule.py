@@ -33,6 +33,7 @@ from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 from swarm_consensus.safety.rules.scans.outline import SCAN
 from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
+from swarm_consensus.utilities.arrays import Vector
 
 _SHARES: Final = (1.0, 0.5, 0.25, 0.1)  # of a command, that are tried
 _FENCE: Final = Limit("fence")
@@ -207,6 +208,13 @@ class BodyRule:
         if first < self._obstacles:
             return Limit("obstacle", name=f"obstacle {first + 1}")
         return _FENCE if walls and self.is_fenced else None
+
+    def let_through(self, linear: Vector, yaw_rate: float, share: float) -> float:
+        """Return the share of a command, m/s and rad/s, that has no `blocker`; at most `share`."""
+        return share * self.share(share * linear[0], share * yaw_rate) if self.is_checking else share
+
+    def note_command(self, linear: Vector, yaw_rate: float, share: float) -> None:
+        self.momentum.note(share * linear[0], share * yaw_rate)
 
     def share(self, speed: float, yaw_rate: float, spare: float = 0.0) -> float:
         """Return a share of a command that has no `blocker`; 0 if none is found."""
