@@ -21,7 +21,7 @@ from seen_space import CLEARANCE, GAIN, PERIOD, SPEED, scan_of, sighted_config
 
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.rules.scans.perception import Perception
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 
 SCANS, LEAD, REPEATS = 100, 0.3, 7

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum, IntEnum
-from typing import TYPE_CHECKING, Literal, TypeAlias, TypeVar
+from typing import Literal, TypeAlias, TypeVar
 
 import msgspec
 import numpy as np
@@ -13,11 +13,9 @@ import numpy as np
 from swarm_consensus.motion.excursion import ExcursionPhase
 from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.territory import ClaimStage, Territory
 from swarm_consensus.utilities.arrays import Array, Vector
-
-if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.scans.scan import Scan
 
 MOVING = "moving"  # the one value of `Status.mode` that is a released code rather than a text
 Motors: TypeAlias = Literal["armed", "disarming", "disarmed"]

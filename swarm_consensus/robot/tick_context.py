@@ -12,12 +12,12 @@ from swarm_consensus.robot.messages import ExternalInput, LawStep, Odometry, Tic
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array, Point, Vector
 
 if TYPE_CHECKING:
     from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-    from swarm_consensus.safety.rules.scans.scan import Scan
 
 
 @mypyc_attr(free_list_len=1)

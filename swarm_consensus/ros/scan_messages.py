@@ -10,7 +10,7 @@ from sensor_msgs.msg import LaserScan
 
 from swarm_consensus.errors import try_decode
 from swarm_consensus.flight_record.events import decoder, encode
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 
 LOCKSTEP_SCANS = "scans"  # topic of `pack_scans`
 _decoder = decoder(tuple[int, tuple[Scan, ...]])

@@ -9,18 +9,16 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from enum import IntEnum, auto
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit, SpeedRule
 from swarm_consensus.safety.reasons import Hold
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.utilities.arrays import Vector, norm
-
-if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.scans.scan import Scan
 
 
 class RuleRow(IntEnum):

@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.odometry_checks import position_error
 from swarm_consensus.safety.per_site import PerSite
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 
 CONTRADICTED: Final = 0.2  # share of the beams that reach a known wall; a few may pass through glass or an open door
 _FEWEST: Final = 0.04  # share of a full turn that these beams must cover

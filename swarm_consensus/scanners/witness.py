@@ -7,7 +7,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.tracking.witness import PoseWitness
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.rules.scans.perception import Perception
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.scanners.scan_match import CONTRADICTED, ScanMatch, is_evidence
 
 _NO_SCAN_YET = Hold(Reason.NO_SCAN, "waiting for a scan to compare with the map")

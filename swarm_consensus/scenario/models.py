@@ -11,7 +11,7 @@ from msgspec.structs import asdict
 
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import LEASH, ScannerModel, VehicleModel
 from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Sensors, Vehicle
 from swarm_consensus.scenario.partly import Unread

@@ -21,7 +21,7 @@ from numpy.typing import NDArray
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.rules.scans.scan import MOST_BEAMS, Scan, masked_beams
+from swarm_consensus.safety.scan import MOST_BEAMS, Scan, masked_beams
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.models import blank_scan, scanners_of

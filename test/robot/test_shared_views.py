@@ -17,8 +17,8 @@ from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.rules.scans.perception import Perception
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.shared_views import SharedViews
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.rays import Fan

@@ -79,7 +79,7 @@ def test_a_forced_landing_stays_in_the_region_that_the_others_assume(seed):
     rng, shields = np.random.default_rng(seed), shields_of(3)
     lost, pace, beyond, farthest = shields[2], rng.choice([0.0, 0.3, 3.0]), -math.inf, 0.0
     for tick in range(200):
-        lost.land(False, 0.15, tick > 60)
+        lost.descend(False, 0.15, tick > 60)
         if tick % 10 == 0:
             wanted = np.array([pace, 0, 0]) if tick < 60 else rng.normal((3, 0, 0), 2)
         before = lost.setpoint

@@ -9,7 +9,7 @@ import shapely
 
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.rules.scans.mapped_walls import WallReturns
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 
 
 @pytest.mark.parametrize("longest", [3.0, 1e6])  # m; very long walls make the cells larger

@@ -21,7 +21,7 @@ from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPl
 from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
 from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.safety.rules.scans.rule import ScanRule
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

@@ -18,7 +18,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.ground_station.preflight.meter import ScanMeter
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.gazebo.sdf import chassis_of
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import free_regions

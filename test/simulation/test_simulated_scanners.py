@@ -15,7 +15,7 @@ from swarm_consensus import Simulation
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.options import Options, Physics
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.rays import Fan, Outlines
 

@@ -18,7 +18,7 @@ from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
 from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-from swarm_consensus.safety.rules.scans.scan import Scan, cleaned
+from swarm_consensus.safety.scan import Scan, cleaned
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

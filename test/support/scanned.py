@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.mapping.site_map import SiteMap
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.simulation.rays import Fan
 

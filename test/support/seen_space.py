@@ -7,7 +7,7 @@ import numpy as np
 
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.rules.scans.perception import Perception
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs

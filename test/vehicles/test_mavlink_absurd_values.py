@@ -14,7 +14,7 @@ from vehicles.mavlink_crew import HERE, MODEL, Crew
 from vehicles.test_mavlink_link import Wire, heartbeat
 
 from swarm_consensus.robot.messages import LifeState
-from swarm_consensus.safety.rules.scans.scan import ScanError
+from swarm_consensus.safety.scan import ScanError
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.simulation.autopilots.firmware import Firmware
 from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4

@@ -15,7 +15,7 @@ import numpy as np
 import pytest
 from mavlink_crew import MODEL
 
-from swarm_consensus.safety.rules.scans.scan import ScanError
+from swarm_consensus.safety.scan import ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.mavlink.link import Link, dialect
 from swarm_consensus.vehicles.mavlink.obstacles import ObstacleStream, obstacle_beams

@@ -15,7 +15,7 @@ from swarm_consensus.ground_station.preflight.readiness import LinkStats, Odomet
 from swarm_consensus.network.frame import FARTHEST, FrameError, decode
 from swarm_consensus.network.seal import inside
 from swarm_consensus.network.stagger import phase
-from swarm_consensus.safety.rules.scans.scan import Scan, ScanError, cleaned, masked_beams
+from swarm_consensus.safety.scan import Scan, ScanError, cleaned, masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.utilities.arrays import Array
 

@@ -12,7 +12,7 @@ import shapely
 from numpy.typing import DTypeLike, NDArray
 
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.utilities.arrays import Array
 

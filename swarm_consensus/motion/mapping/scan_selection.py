@@ -14,7 +14,7 @@ import numpy as np
 from swarm_consensus.motion.mapping.observations import RANGE, free_range, off_robots, returns_of
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, Points
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.utilities.arrays import Array
 

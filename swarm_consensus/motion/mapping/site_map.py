@@ -15,7 +15,7 @@ import numpy as np
 from swarm_consensus.motion.mapping.observations import Observations
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cells, Key, Points, assemble
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.utilities.arrays import Array
 
 DOUBT: Final = 30.0  # s after its last observation, at the earliest, from which an obstacle may have gone

@@ -10,7 +10,7 @@ from rclpy.qos import qos_profile_sensor_data
 from sensor_msgs.msg import LaserScan
 
 from swarm_consensus.ros.scan_messages import scan_to_ros
-from swarm_consensus.safety.rules.scans.scan import Scan, ScanError
+from swarm_consensus.safety.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.mavlink.obstacles import ObstacleStream, obstacle_beams
 from swarm_consensus.vehicles.scanners import scan_topic

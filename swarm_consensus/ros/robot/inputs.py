@@ -43,7 +43,7 @@ from swarm_consensus.utilities.cdr import ODOMETRY, UNIT_TOLERANCE
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator
     from swarm_consensus.ros.robot.scan_input import ScanInput
-    from swarm_consensus.safety.rules.scans.scan import Scan
+    from swarm_consensus.safety.scan import Scan
 
 OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
 POLLS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late

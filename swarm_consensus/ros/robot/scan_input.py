@@ -19,7 +19,7 @@ from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.transforms import frame_name
 from swarm_consensus.ros.wire import read_numbers
-from swarm_consensus.safety.rules.scans.scan import Scan, ScanError
+from swarm_consensus.safety.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.cdr import ODOMETRY
 from swarm_consensus.vehicles.scanners import scan_topic

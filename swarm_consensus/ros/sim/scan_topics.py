@@ -15,7 +15,7 @@ from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.scan_messages import LOCKSTEP_SCANS, pack_scans, scan_to_ros
 from swarm_consensus.ros.wire import frame_to_ros
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.scanners import scan_topic
 

@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 from swarm_consensus.robot.messages import STOP, Status, TickOutput
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.systems.external.public import ExternalControl, GoalProgress
 from swarm_consensus.utilities.arrays import Array
 

@@ -9,7 +9,7 @@ import numpy as np
 
 from swarm_consensus.motion.behaviour import Briefing
 from swarm_consensus.run.rl.observation import RAY_RANGE
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.utilities.arrays import Array
 
 NO_SCANNER = "has no scanner; give its vehicle one, such as scanner: {like: rplidar_a1}, or set beams to 0"

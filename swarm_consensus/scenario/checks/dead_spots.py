@@ -13,8 +13,8 @@ import shapely
 from swarm_consensus.safety.rules.rovers.teammates.floor import NOISE
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlaces
 from swarm_consensus.safety.rules.rovers.teammates.model import VISIBLE, TeammateModel, shape_of
-from swarm_consensus.safety.rules.scans.scan import ScanError, cleaned
 from swarm_consensus.safety.rules.scans.view import ScanView
+from swarm_consensus.safety.scan import ScanError, cleaned
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.coverage import coverage_warnings

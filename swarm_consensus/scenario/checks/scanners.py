@@ -11,7 +11,7 @@ import shapely
 from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.rules.scans.scan import masked_beams
+from swarm_consensus.safety.scan import masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Robot, Scanner, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems

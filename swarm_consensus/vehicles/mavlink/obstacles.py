@@ -11,7 +11,7 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.safety.rules.scans.scan import Scan, ScanError
+from swarm_consensus.safety.scan import Scan, ScanError
 from swarm_consensus.vehicles.mavlink.link import AUTOPILOT
 from swarm_consensus.vehicles.mavlink.telemetry import SILENT_S, ClockSync
 

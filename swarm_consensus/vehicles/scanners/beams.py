@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.robot.presets import HOKUYO_NO_ECHO
-from swarm_consensus.safety.rules.scans.scan import MOST_BEAMS, Scan, ScanError
+from swarm_consensus.safety.scan import MOST_BEAMS, Scan, ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.vehicles.scanners.poses import RigidPose

@@ -6,7 +6,7 @@ import math
 from typing import Any
 
 from swarm_consensus.robot.presets import SCANNERS
-from swarm_consensus.safety.rules.scans.scan import ScanError
+from swarm_consensus.safety.scan import ScanError
 from swarm_consensus.safety.vehicle import ScannerModel
 
 SHORTFALL = 0.8  # share of a scanner's stated rate, range, field of view and beam density that it must reach

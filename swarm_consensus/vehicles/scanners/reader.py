@@ -10,7 +10,7 @@ from typing import Any, cast
 import numpy as np
 
 from swarm_consensus.robot.presets import SCANNERS, UNTIMED_SPEED
-from swarm_consensus.safety.rules.scans.scan import Scan, ScanError
+from swarm_consensus.safety.scan import Scan, ScanError
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.vehicles.scanners.beams import (
     FIELDS,

@@ -570,7 +570,7 @@ a former task holder keeps its execution:
   origin: test/support/experiments/task_runs.py
   guarantee: actions run once
 an invalid beam counts as free:
-  file: safety/rules/scans/scan.py
+  file: safety/scan.py
   old: ranges[ranges >= most] = math.inf
   new: ranges[~(ranges < most)] = math.inf
   origin: test/support/experiments/unmapped_obstacles.py

@@ -20,7 +20,7 @@ from swarm_consensus.ros.robot.frames import FrameNames, RobotFrames
 from swarm_consensus.ros.robot.inputs import FromClock
 from swarm_consensus.ros.robot.scan_input import ScanInput
 from swarm_consensus.ros.robot.transforms import Pose
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.utilities.arrays import Array
 

@@ -13,7 +13,7 @@ from scipy.spatial.transform import Rotation
 from sensor_msgs.msg import PointCloud2, PointField
 
 from swarm_consensus.ros.robot import scan_input
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.vehicles.scanners.beams import POINTS_PER_TICK
 

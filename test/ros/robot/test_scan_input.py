@@ -23,7 +23,7 @@ from swarm_consensus.ros.robot.transforms import Pose
 from swarm_consensus.ros.scan_messages import pack_scans, scan_to_ros
 from swarm_consensus.ros.wire import frame_to_ros
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.scans.scan import Scan, cleaned
+from swarm_consensus.safety.scan import Scan, cleaned
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.utilities.cdr import pack_texts
 

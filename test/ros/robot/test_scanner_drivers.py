@@ -12,7 +12,7 @@ from scan_rig import START, ScanRig, laser, off_walls, to_walls
 from test_scanner_preflight import check
 
 from swarm_consensus.robot.presets import SCANNERS
-from swarm_consensus.safety.rules.scans.scan import cleaned
+from swarm_consensus.safety.scan import cleaned
 from swarm_consensus.safety.vehicle import ScannerModel
 
 EDGE, STEP = 0.75 * math.pi, math.tau / 230

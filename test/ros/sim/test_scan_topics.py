@@ -16,7 +16,7 @@ from swarm_consensus.ros.sim.fleet import Fleet
 from swarm_consensus.ros.wire import frame_from_ros
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.options import Options
-from swarm_consensus.safety.rules.scans.scan import cleaned
+from swarm_consensus.safety.scan import cleaned
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader
 

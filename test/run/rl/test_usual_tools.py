@@ -17,7 +17,7 @@ from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.robot.presets import SCANNERS
 from swarm_consensus.run.rl.policy import split
 from swarm_consensus.run.rl.ranges import SectorRanges
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 
 pytest.importorskip("pettingzoo")

@@ -5,7 +5,7 @@ import math
 import numpy as np
 import pytest
 
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 
 ERROR, REACH = 0.1, 4.0  # m
 

@@ -22,7 +22,7 @@ from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.rules.scans.perception import Perception
-from swarm_consensus.safety.rules.scans.scan import Scan, cleaned
+from swarm_consensus.safety.scan import Scan, cleaned
 from swarm_consensus.safety.vehicle import ScannerModel
 from swarm_consensus.scanners.witness import ScanWitness
 from swarm_consensus.scenario.configuration import agent_configs

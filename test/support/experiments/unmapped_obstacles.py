@@ -21,7 +21,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.scenario import Mission, Obstacle, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.world import ScanOutage

@@ -14,7 +14,7 @@ from numpy.typing import NDArray
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.per_site import PerSite
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 
 _AIM: Final = 0.01  # rad, heading error that a return on a wall may have
 _CELL: Final = 1.0  # m, of the grid that lists the sides

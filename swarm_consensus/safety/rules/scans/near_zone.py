@@ -18,8 +18,8 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.safety.rules.scans.hidden_objects import HiddenObjects
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.sectors import Sectors
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import ScannerModel
 
 _STRIDE: Final = 0.1  # m, within which a scanner counts as being at the same place

@@ -11,7 +11,7 @@ import numpy as np
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.rules.rovers.teammates.model import VISIBLE, section
 from swarm_consensus.safety.rules.scans.mapped_walls import WallReturns
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 
 _NEGLIGIBLE: Final = 0.001  # m
 

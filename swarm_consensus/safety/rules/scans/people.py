@@ -21,9 +21,9 @@ from mypy_extensions import i64
 from swarm_consensus.safety.config import PeopleModel, SafetyConfig
 from swarm_consensus.safety.rules.scans.mapped_walls import WallReturns
 from swarm_consensus.safety.rules.scans.outline import offset_from_edge
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.shared_views import SharedViews, first_entry
 from swarm_consensus.safety.rules.scans.view import SEEN, ScanView
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.utilities.arrays import Vector, dot

@@ -15,9 +15,9 @@ from swarm_consensus.safety.rules.scans.near_zone import NearZone
 from swarm_consensus.safety.rules.scans.outline import FreeOutline
 from swarm_consensus.safety.rules.scans.overhang import Overhang
 from swarm_consensus.safety.rules.scans.people import PeopleLimit
-from swarm_consensus.safety.rules.scans.scan import Scan, ScanError, cleaned
 from swarm_consensus.safety.rules.scans.sectors import Sectors
 from swarm_consensus.safety.rules.scans.view import ScanView
+from swarm_consensus.safety.scan import Scan, ScanError, cleaned
 from swarm_consensus.safety.span import RobotPlace
 
 _LATENCY: Final = 0.1  # s, of a scan, that the horizon allows for; a later scan slows the robot

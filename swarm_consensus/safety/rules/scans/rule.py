@@ -15,7 +15,7 @@ from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.rule import Measurement, Rule, RuleRow, SpeedCaps
 from swarm_consensus.safety.rules.scans.overhang import shows
 from swarm_consensus.safety.rules.scans.perception import Perception
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import RESERVE
 

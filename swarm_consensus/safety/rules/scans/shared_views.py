@@ -20,8 +20,8 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.view import BLIND, FAR, SEEN, ScanView
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 
 TOPIC: Final = "view"

@@ -17,7 +17,7 @@ from typing import Final
 from librt.vecs import append, vec
 from mypy_extensions import i64
 
-from swarm_consensus.safety.rules.scans.scan import Scan, masked_beams
+from swarm_consensus.safety.scan import Scan, masked_beams
 from swarm_consensus.safety.vehicle import ScannerModel
 
 # What lies beyond an edge:

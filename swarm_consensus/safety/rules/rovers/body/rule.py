@@ -31,7 +31,7 @@ from swarm_consensus.safety.rules.rovers.body.shape import NOISE, BodyShape, Bod
 from swarm_consensus.safety.rules.rovers.body.station import StationSurface
 from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 from swarm_consensus.safety.rules.scans.outline import SCAN
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.utilities.arrays import Vector
 

@@ -21,7 +21,7 @@ from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH, over
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import TOLERANCE, centre_of
 from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel, TeammateShape
 from swarm_consensus.safety.rules.rovers.teammates.sweep import passing_smear
-from swarm_consensus.safety.rules.scans.scan import Scan
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.utilities.arrays import Array, length
 
 GAP = 0.12  # m

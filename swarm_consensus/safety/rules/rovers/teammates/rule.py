@@ -44,8 +44,8 @@ from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
 from swarm_consensus.safety.rules.rovers.teammates.sweep import sweep_times
 from swarm_consensus.safety.rules.rovers.teammates.visibility import VisibilityMonitor
 from swarm_consensus.safety.rules.scans.rule import ScanRule
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.view import ScanView
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.utilities.arrays import Vector, norm
 

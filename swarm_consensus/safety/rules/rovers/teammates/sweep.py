@@ -8,8 +8,8 @@ from collections.abc import Sequence
 import numpy as np
 import shapely
 
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.rules.scans.view import ScanView
+from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 
 _LEAST_SPAN = 1.5 * math.pi  # rad, so that the seam is a convex sector
