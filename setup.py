@@ -24,6 +24,7 @@ HERE = Path(__file__).parent
 PACKAGE = HERE / "swarm_consensus"
 # The modules that run in every tick of a robot or a simulated body: typed Python that mypyc translates to C.
 COMPILED = (
+    "flight/overflight.py",
     "motion/batch/filtering.py",
     "motion/behaviours/common/flock.py",
     "motion/behaviours/loading.py",
@@ -35,7 +36,7 @@ COMPILED = (
     "motion/planning/edge_grid.py",
     "motion/planning/kept_corner.py",
     "motion/planning/lattice_search.py",
-    "motion/planning/overflight.py",
+    "motion/planning/level_paths.py",
     "motion/planning/path_planner.py",
     "motion/planning/progress.py",
     "motion/planning/routes.py",
@@ -64,10 +65,14 @@ COMPILED = (
     "robot/peers/neighbours.py",
     "robot/peers/relay_schedule.py",
     "robot/peers/state_relay.py",
+    "robot/planning/closed_areas.py",
+    "robot/planning/extensions.py",
     "robot/planning/geofence.py",
     "robot/planning/lazy_situation.py",
+    "robot/planning/lost_robot_paths.py",
     "robot/planning/navigation.py",
     "robot/planning/progress_monitor.py",
+    "robot/planning/same_side.py",
     "robot/plugins/components.py",
     "robot/radio/frame_builder.py",
     "robot/radio/link_security.py",

@@ -9,14 +9,13 @@ from dataclasses import replace
 import numpy as np
 
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
-from swarm_consensus.motion.planning.passage import passages_of
+from swarm_consensus.motion.planning.wall_distances import passage_bands
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
 from swarm_consensus.rovers.destination import Destination
-from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.config import Peer, PeopleModel
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
@@ -144,7 +143,7 @@ def _equipment(
 def _with_passages(configs: Sequence[AgentConfig], founders: int, model: TeammateModel) -> tuple[AgentConfig, ...]:
     """Tell all robots where the rectangles among the founders pass narrow places."""
     kinds = {config.vehicle: config for config in configs[:founders]}.values()
-    bands = tuple([band for config in kinds if uses_passages(config) for band in passages_of(config).bands])
+    bands = tuple([band for config in kinds for band in passage_bands(config)])
     return tuple([replace(config, teammates=replace(model, passages=bands)) for config in configs])
 
 

@@ -115,7 +115,7 @@ def test_slack_link_diverts_only_a_robot_that_shares_its_goal(behaviour: str, fo
     config = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
     planner = PathPlanner(config, 0.3)
     planner.reconfigure(config.task, config.fence, 3.0)
-    assert (planner._company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1) == follows
+    assert (planner._same_side.alignment.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1) == follows
 
 
 def test_result_is_cached_per_network() -> None:

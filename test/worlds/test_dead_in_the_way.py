@@ -8,7 +8,7 @@ from small_world import small_world
 
 from swarm_consensus import Simulation
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.planning.navigation import PathsAroundFailed
+from swarm_consensus.robot.planning.lost_robot_paths import PathsAroundLost
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import systems
 from swarm_consensus.scenario.reading.loading import parse
@@ -49,7 +49,7 @@ def test_all_take_the_other_door(mission: tuple[str, str]) -> None:
 
 @pytest.mark.release
 def test_robots_get_stuck_if_the_planner_ignores_failed_robots(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(PathsAroundFailed, "mind", lambda *_: None)
+    monkeypatch.setattr(PathsAroundLost, "update", lambda *_: None)
     monkeypatch.delitem(systems.SHIPPED, "right_of_way")  # it finds a way around failed robots too
     assert not ran(*GATHER).held
 

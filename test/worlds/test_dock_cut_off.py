@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.planning.navigation import PathsAroundFailed
+from swarm_consensus.robot.planning.lost_robot_paths import PathsAroundLost
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -44,5 +44,5 @@ def test_robot_charges_at_the_reachable_dock() -> None:
 
 @pytest.mark.release
 def test_battery_runs_out_if_the_blocked_route_is_not_detected(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(PathsAroundFailed, "cut_off", lambda *_: False)
+    monkeypatch.setattr(PathsAroundLost, "cut_off", lambda *_: False)
     assert [each.name for each in ran().expectations if not each.held] == ["run_dry"]

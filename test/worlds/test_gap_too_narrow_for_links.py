@@ -26,5 +26,5 @@ def test_they_take_the_door() -> None:
 @pytest.mark.slow
 @pytest.mark.release
 def test_they_jam_in_the_gap_if_their_paths_ignore_the_link(monkeypatch) -> None:
-    monkeypatch.setattr("swarm_consensus.robot.planning.mapper._link_width", lambda _: 0.0)
+    monkeypatch.setattr("swarm_consensus.scanners.mapper._link_width", lambda _: 0.0)
     assert math.isinf(crossing_time(wall_with_gap_and_door()))

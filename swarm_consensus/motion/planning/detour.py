@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import math
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
 from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
 from swarm_consensus.motion.planning.lattice_search import STEP, LatticeSearch
-from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 
 _AGAIN: Final = 2.0  # s between searches while the path stays good, since a better one may have opened
 _WATCHED: Final = 40  # nodes ahead whose clearance is checked in between

@@ -5,10 +5,12 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from heapq import heappop, heappush
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from swarm_consensus.motion.planning.budget import Budget
-from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 
 STEP: Final = 0.2  # m between nodes
 ROW: Final = 2**26  # node (i, j) has the number i * ROW + j

@@ -27,11 +27,11 @@ from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
 from swarm_consensus.motion.planning.routes import MeshIndex, Routes, is_tangent
 from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
-from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.utilities.arrays import Array, length
 from swarm_consensus.utilities.work import Work, at_once
 
 if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
     from swarm_consensus.motion.planning.zone_routes import ZoneGraph, ZoneRoute, ZoneRoutes
 
 KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses

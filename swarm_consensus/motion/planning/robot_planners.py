@@ -11,11 +11,11 @@ import shapely
 
 from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.path_planner import MAPS, ShortestPaths, planner_for
-from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import SharedWork, Work, at_once
 
 if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
     from swarm_consensus.motion.planning.zone_routes import ZoneGraph
 
 _Walls: TypeAlias = tuple[bytes, ...]  # the corners of each

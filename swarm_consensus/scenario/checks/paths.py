@@ -10,7 +10,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
-from swarm_consensus.motion.planning.passage import clearances, passage_width, planning_walls
+from swarm_consensus.motion.planning.wall_distances import passage_width, planning_walls, turning_distance
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import fence_corners
@@ -28,7 +28,7 @@ _OBSTACLE = re.compile(r"obstacles\[(\d+)\](\.(?=known))?")
 
 
 class SiteConfig(SafetyConfig):
-    """What `motion.planning.passage` reads of a configuration. Unlike the whole, it needs no start positions."""
+    """What `motion.planning.wall_distances` reads of a configuration. It needs no start positions."""
 
     def __init__(self, scenario: Scenario, model: VehicleModel) -> None:
         models = [model_of(scenario, entry.vehicle) for entry in scenario.robots for _ in names_of(entry)]
@@ -47,7 +47,7 @@ def half_width(scenario: Scenario, model: VehicleModel) -> float:
 
 def turning_room(scenario: Scenario, model: VehicleModel) -> float:
     """Return the distance from solid walls at which a vehicle can turn, m: `half_width`, unless it is a rectangle."""
-    return clearances(SiteConfig(scenario, model)).turning
+    return turning_distance(SiteConfig(scenario, model))
 
 
 def free_regions(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:

@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.errors import nearest
-from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
+from swarm_consensus.motion.planning.wall_distances import passage_width, scan_margin, turning_distance
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.clearances import uses_passages, wall_clearance
@@ -167,7 +167,7 @@ def _rectangle_remark(config: SiteConfig) -> str:
         return ""
     if uses_passages(config):
         error = f"at a position error of {config.vehicle.uncertainty:g} m (localisation_m)"
-        return f" and straight, {error}; it turns where a circle of {2.0 * clearances(config).turning:.2f} m is free"
+        return f" and straight, {error}; it turns where a circle of {2.0 * turning_distance(config):.2f} m is free"
     if config.senses_walls:
         return "; its bounding circle counts, because its links keep line of sight past unmapped walls"
     return "; its bounding circle counts, because the rectangle with its margins and min_range_m is no narrower"
@@ -201,7 +201,7 @@ def consequences(scenario: Scenario) -> Iterator[str]:
             yield f"{name}: with 'lookahead_m: 0' in its definition, they may be {2.0 * model.lookahead:.2f} m closer"
         yield passage
         if model.on_axle and model.creep_reach < model.tracking:
-            wide = 2.0 * clearances(config).turning + 2.0 * (model.tracking - model.creep_reach) / SPENT
+            wide = 2.0 * turning_distance(config) + 2.0 * (model.tracking - model.creep_reach) / SPENT
             yield f"{name}: it slows to {model.creep_speed:.2f} m/s there; {model.speed:g} m/s need {wide:.2f} m"
         yield f"{name}: longest link between two of them is {link_length(scenario, model, model):.2f} m"
         yield f"{name}: after a failure it may come to rest up to {overrun:.2f} m from its last setpoint"

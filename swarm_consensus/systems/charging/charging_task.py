@@ -21,8 +21,8 @@ import shapely
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
-from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import planner_for
+from swarm_consensus.motion.planning.wall_distances import planning_walls
 from swarm_consensus.motion.potential import attraction, repulsion, saturate
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import FIRST, LEAVES, turn

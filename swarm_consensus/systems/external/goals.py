@@ -9,7 +9,7 @@ from enum import Enum
 import numpy as np
 import shapely
 
-from swarm_consensus.motion.planning.passage import passage_width
+from swarm_consensus.motion.planning.wall_distances import passage_width
 from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.plugins.robot_context import RobotContext

@@ -18,7 +18,6 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.planning.progress import ProgressWatch
-from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
@@ -27,6 +26,7 @@ from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.facing import turning_to
+from swarm_consensus.rovers.wide_corners import widest_offset
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level

@@ -8,7 +8,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
-from swarm_consensus.motion.planning.passage import planning_walls
+from swarm_consensus.motion.planning.wall_distances import planning_walls
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import Manifest
 from swarm_consensus.robot.config import AgentConfig

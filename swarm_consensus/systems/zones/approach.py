@@ -13,10 +13,10 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.progress import ProgressWatch
-from swarm_consensus.motion.planning.wide_corners import widest_offset
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.wide_corners import widest_offset
 from swarm_consensus.systems.zones.access import ZoneAccess
 from swarm_consensus.systems.zones.coverage import beyond_coverage
 from swarm_consensus.systems.zones.crossing import Crossing, next_crossing, place_to_wait

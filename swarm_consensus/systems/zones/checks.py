@@ -9,8 +9,8 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.circuit import Circuit
-from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
+from swarm_consensus.motion.planning.wall_distances import planning_walls
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners

@@ -7,8 +7,11 @@ from pathlib import Path
 import numpy as np
 import pytest
 
+from swarm_consensus.flight.overflight import Overflight, part_of
+from swarm_consensus.motion.planning.budget import Budget
 from swarm_consensus.motion.planning.free_space import free_parts
-from swarm_consensus.motion.planning.overflight import Overflight, part_of
+from swarm_consensus.motion.planning.level_paths import PlanningSpace
+from swarm_consensus.motion.planning.robot_planners import RobotPlanners
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.scenario.reading.find import load
@@ -22,7 +25,7 @@ def wall(height: float, south: float = -3, x: float = 0.0) -> Prism:
 
 
 def ways(*walls: Prism, altitude: float = 1.0, ceiling: float = 4.0) -> Overflight:
-    return Overflight(altitude, ceiling, walls, FENCE, CLEAR)
+    return Overflight(PlanningSpace(altitude, ceiling, walls, (), FENCE, CLEAR, RobotPlanners(Budget())))
 
 
 HERE, GOAL = np.array([-2.0, 0.0, 1.0]), np.array([3.0, 0.0, 1.0])

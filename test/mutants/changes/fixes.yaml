@@ -12,7 +12,7 @@ a territory dates from its claim:
   origin: reverts eb13eed7
 a patrol does not plan around one lost robot:
   file: robot/planning/navigation.py
-  old: revisits = len(self._settings[0].points) > 0
+  old: revisits = len(self._task.points) > 0
   new: revisits = False
   origin: reverts ebe16f2a
 an idle robot keeps pushing towards its start:
@@ -104,7 +104,7 @@ no pictures from the edge of a closed space:
   origin: a flight of three PX4 drones with one lost
 a drone does not plan around one lost robot:
   file: robot/planning/navigation.py
-  old: 0 if revisits or (self._dims == 3 and self._config.vehicle.trails) else 1
+  old: 0 if revisits or keeps_wide else 1
   new: 0 if revisits else 1
   origin: a flight of three ArduCopters with one lost
 any picture beside a lane replaces its own:
@@ -163,7 +163,7 @@ a landing ends with its cause:
   new: life.descent is Descent.NONE
   origin: the survey search, seed 523
 a path cannot end in the region of a lost drone:
-  file: robot/planning/navigation.py
+  file: robot/planning/lost_robot_paths.py
   old: if len(point) == 2 or not
   new: if len(point) > 1 or not
   origin: the survey search, seed 256

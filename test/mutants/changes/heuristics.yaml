@@ -21,8 +21,8 @@ no robot asks others to make way:
   new: 'False'
   origin: docs/specification/design.md
 linked robots pass a wall on both sides:
-  file: robot/planning/navigation.py
-  old: 'if followed is None or followed not in context.neighbours.links.maintained:'
+  file: robot/planning/same_side.py
+  old: 'if followed is None or followed not in neighbours.links.maintained:'
   new: 'if True:'
   origin: docs/specification/design.md
 drones do not keep right:

@@ -8,7 +8,7 @@ import numpy as np
 
 import swarm_consensus as sc
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.motion.planning.passage import passage_width
+from swarm_consensus.motion.planning.wall_distances import passage_width
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario.checks.paths import SiteConfig

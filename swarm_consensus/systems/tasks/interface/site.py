@@ -9,7 +9,7 @@ import shapely
 from msgspec.structs import replace
 
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
-from swarm_consensus.motion.planning.passage import planning_walls
+from swarm_consensus.motion.planning.wall_distances import planning_walls
 from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, fence_corners

@@ -7,14 +7,19 @@ turn as sharply as the path does. A wider turn is longer, and takes less time.
 from __future__ import annotations
 
 import math
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
-from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.planning.extensions import Manoeuvres
+from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array, length
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
 
 _SHARE: Final = 0.7  # of its stopping distance, by which a rover keeps wider
 _LEAST: Final = 0.2  # m, below which that is not worth it
@@ -30,19 +35,22 @@ def widest_offset(vehicle: VehicleModel, speed: float) -> float:
     return offset if vehicle.on_axle and offset >= _LEAST else 0.0
 
 
-class WideCorners:
-    """One rover's waypoints on a map. They move by up to `offset`, m, and at most to the middle of a gap."""
+class WideCorners(Manoeuvres):
+    """One rover's waypoints on a map. They move by up to its `widest_offset`, and at most to the middle of a gap."""
 
-    def __init__(self, paths: ShortestPaths, offset: float) -> None:
-        self._paths = paths
-        self._offset = offset
+    def __init__(self, config: AgentConfig, known: ShortestPaths, geofence: Geofence | None) -> None:
+        super().__init__(config, known, geofence)
+        self._offset = widest_offset(config.vehicle, config.roster[config.index].speed)  # m
         self._corner = (math.inf, math.inf)  # m, the last waypoint
         self._aim: Array | None = None  # (2,) m, that replaces it
 
-    def aim(self, position: Array, waypoint: Array, goal: Array) -> Array:
-        """Return where to head for instead of the next waypoint of a shortest path to a goal; all are (2,) m."""
-        if self._paths.zones is not None and math.dist(position, waypoint) < 2.0 * self._offset:
-            waypoint = self._past_outline(position, waypoint, goal, self._paths.zones)
+    def aim(self, position: Array, corner: Array, goal: Array, is_among_lost: bool) -> Array:
+        """Return where to head for instead of the next corner of a shortest path to a goal; all are (2,) m."""
+        if not self._offset or is_among_lost:
+            return corner
+        waypoint = corner
+        if self.known.zones is not None and math.dist(position, waypoint) < 2.0 * self._offset:
+            waypoint = self._past_outline(position, waypoint, goal, self.known.zones)
         x, y = waypoint.tolist()
         if (x, y) != self._corner:
             self._corner = x, y
@@ -50,20 +58,21 @@ class WideCorners:
         aim = self._aim
         if aim is None or math.dist(position, aim) < _REACHED:
             return waypoint
-        return aim if self._paths.is_free(self._paths.nearest_free_point(position), aim) else waypoint
+        return aim if self.known.is_free(self.known.nearest_free_point(position), aim) else waypoint
 
     def _past_outline(self, position: Array, waypoint: Array, goal: Array, zones: ZoneTraffic) -> Array:
         """A path also bends where it enters a slow zone. Leave that bend out if the straight way costs little more."""
-        points = self._paths.way(position, goal)
+        points = self.known.way(position, goal)
         beyond = int((length(points - position) > 2.0 * self._offset).argmax())
-        if beyond < 2 or not self._paths.is_free(self._paths.nearest_free_point(position), points[beyond]):
+        if beyond < 2 or not self.known.is_free(self.known.nearest_free_point(position), points[beyond]):
             return waypoint
         along = zones.layout.costs(points[:beyond], points[1 : beyond + 1], zones.avoided).sum()
         direct = zones.layout.costs(position, points[beyond : beyond + 1], zones.avoided)[0]
         return np.asarray(points[beyond]) if direct < along + _WORTH else waypoint
 
     def _beside(self, position: Array, corner: Array) -> Array | None:
-        paths, (x, y) = self._paths, (corner - position).tolist()
+        paths = self.known
+        x, y = (corner - position).tolist()
         left = np.array((-y, x)) / max(math.hypot(x, y), 1e-9)
         open_sides = [side for side in (left, -left) if paths.is_free(corner, corner + _PROBE * side)]
         if len(open_sides) != 1:  # a passage, or the outline of a zone
@@ -75,7 +84,7 @@ class WideCorners:
         return None
 
     def _has_same_zones(self, corner: Array, aim: Array) -> bool:
-        zones = self._paths.zones
+        zones = self.known.zones
         if zones is None:
             return True
         before, after = [zones.layout.spot(*each.tolist(), zones.avoided) for each in (corner, aim)]
