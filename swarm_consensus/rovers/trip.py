@@ -17,7 +17,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import Situation, straight
-from swarm_consensus.motion.behaviours.go_to import go_to
+from swarm_consensus.motion.behaviours.common.goal_seeking import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.config import AgentConfig

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from swarm_consensus.motion.behaviours import go_to
+from swarm_consensus.motion.behaviours.common import goal_seeking
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -38,5 +38,5 @@ def test_last_robot_reaches_the_centre() -> None:
 
 @pytest.mark.release
 def test_last_robot_stays_outside_if_no_robot_makes_way(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(go_to, "making_way", lambda situation: np.zeros(len(situation.position)))
+    monkeypatch.setattr(goal_seeking, "making_way", lambda situation: np.zeros(len(situation.position)))
     assert missed() == ["arrived_within_m"]

@@ -5,7 +5,6 @@ Robots without a goal follow those that have one (`GradientPropagation`).
 
 from __future__ import annotations
 
-import math
 from typing import Annotated, TypeAlias
 
 import msgspec
@@ -16,13 +15,8 @@ from msgspec.structs import replace
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.chase import Chase, is_near
-from swarm_consensus.motion.behaviours.common.making_way import making_way
-from swarm_consensus.motion.potential import attraction, saturate
-from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.motion.behaviours.common.goal_seeking import go_to
 
-GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
-NEAR = 0.05  # m, arrival tolerance
-HOME = 1.0  # m, distance from the goal within which a robot yields instead of asking others to
 KEPT_S = 1.0  # lifetime of a neighbour's hop count
 REST = 0.1  # m/s, speed below which a robot has stopped
 Links: TypeAlias = Annotated[int, Meta(ge=0, le=256)]  # hops to an informed robot; 0 for that robot itself
@@ -42,22 +36,6 @@ class GoTo:
             return self._gradient.follow(situation)
         preferred, note = go_to(situation, situation.goal), self._gradient.note()
         return preferred if note is None else replace(preferred, note=note)
-
-
-def go_to(situation: Situation, goal: Array) -> PreferredVelocity:
-    """Move to a goal around the walls.
-
-    Robots at their goals can enclose another one. A robot that is blocked far from its goal reports this in its beacon,
-    and robots that have arrived move aside. No reply is needed: if the beacon is lost, the right-hand rule keeps
-    searching for another route.
-    """
-    distance = math.dist(goal.tolist(), situation.position.tolist())
-    pull = attraction(situation.position, situation.towards(goal), goal, GAIN, situation.speed)
-    if distance > HOME:
-        return PreferredVelocity(velocity=pull, arrived=False, pushing=True)
-    if situation.pushing.any():
-        pull = saturate(pull + making_way(situation), situation.speed)
-    return PreferredVelocity(velocity=pull, arrived=distance <= NEAR)
 
 
 class GradientPropagation:

@@ -7,8 +7,8 @@ import math
 from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
+from swarm_consensus.motion.behaviours.common.goal_seeking import go_to
 from swarm_consensus.motion.behaviours.common.making_way import making_way
-from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.potential import saturate
 
 

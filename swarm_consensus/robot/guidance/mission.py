@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, Task, straight
 from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
-from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
+from swarm_consensus.motion.behaviours.common.goal_seeking import GAIN, go_to
 from swarm_consensus.motion.behaviours.loading import topic_of
 from swarm_consensus.motion.planning.budget import resume
 from swarm_consensus.motion.potential import saturate

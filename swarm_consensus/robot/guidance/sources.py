@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.flight.airspace import Airspace
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
-from swarm_consensus.motion.behaviours.go_to import go_to
+from swarm_consensus.motion.behaviours.common.goal_seeking import go_to
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig

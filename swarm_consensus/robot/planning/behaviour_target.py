@@ -16,9 +16,12 @@ def behaviour_target(
 
     A point counts only if the cosine of the angle between the way there and the preferred velocity exceeds `cosine`.
     """
-    here, velocity = situation.position, preferred.velocity
+    if preferred.arrived:
+        return None
+    here = situation.position
+    velocity = preferred.velocity
     speed = math.sqrt(float(velocity @ velocity))
-    for point in () if preferred.arrived else (planner.asked, situation.goal):
+    for point in (planner.asked, situation.goal):
         if point is not None and len(point) == len(here):
             ahead = planner.past_walls(here, point) - here
             if float(ahead @ velocity) > cosine * speed * math.sqrt(float(ahead @ ahead)):

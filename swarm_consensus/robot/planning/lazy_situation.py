@@ -45,7 +45,7 @@ class LazySituation:
         self.count = count
         self.base = base
         self._waypoint: Any = None
-        self._is_led = False  # whether `_waypoint` is computed
+        self._knows_waypoint = False  # whether `_waypoint` is computed, which may give None
         self._offset: Array | None = None
         self._distance: Array | None = None
         self._separation: Array | None = None
@@ -56,8 +56,8 @@ class LazySituation:
 
     @property
     def waypoint(self) -> Any:
-        if not self._is_led:
-            self._is_led = True
+        if not self._knows_waypoint:
+            self._knows_waypoint = True
             self._waypoint = self._planner.to_goal(self.context.neighbours, self.goal)
         return self._waypoint
 

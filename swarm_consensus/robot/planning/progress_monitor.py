@@ -26,7 +26,7 @@ class ProgressMonitor:
         self._planner = planner
         self._period: float = config.period
         self._step = min(_STEP, speed)
-        self._idle = _IDLE * speed
+        self._idle_speed = _IDLE * speed
         turning: float = math.pi / config.vehicle.yaw_rate if config.vehicle.dims == 2 else 0.0  # s, on the spot
         self._patience: float = BLOCKED_S + 2.0 * config.vehicle.lag + turning
         self._watch = ProgressWatch(self._step)
@@ -36,7 +36,7 @@ class ProgressMonitor:
         self._arrived = False
         self._unreachable = ""
         self._waits_for: int | None = None
-        self._awaited: int | None = None  # the robot behind which this one stands in a queue
+        self._queues_behind: int | None = None  # the robot behind which this one stands in a queue
 
     def update(
         self,
@@ -53,16 +53,17 @@ class ProgressMonitor:
         self._obstruction = obstruction
         self._arrived = bool(preferred.arrived) if winner.has_arrived is None else winner.has_arrived
         self._waits_for = preferred.waits_for
-        self._awaited = winner.queues_behind if self._arrived else None
+        self._queues_behind = winner.queues_behind if self._arrived else None
         self._unreachable = preferred.unreachable
         u, v, w = spatial(preferred.velocity)
-        if self._arrived or (self._waits_for is None and obstruction is None and norm(u, v, w) < self._idle):
+        if self._arrived or (self._waits_for is None and obstruction is None and norm(u, v, w) < self._idle_speed):
             self._watch.restart()
         if self._watch.move(here):
             self._wanted = (0.0, 0.0, 0.0)
             self._limit = None
         elif self._waits_for is None:
-            (x, y, z), period = self._wanted, self._period
+            x, y, z = self._wanted
+            period = self._period
             self._wanted = (x + period * u, y + period * v, z + period * w)
             self._watch.elapse(period)
             if active:
@@ -85,11 +86,12 @@ class ProgressMonitor:
             return Reason.WAITING, f"zone {self.awaited_zone}"
         if self._waits_for is not None and 0 <= self._waits_for < len(self._config.roster):
             return Reason.WAITING, self._config.roster[self._waits_for].name
-        if self._awaited is not None:
-            return Reason.WAITING, self._config.roster[self._awaited].name
+        if self._queues_behind is not None:
+            return Reason.WAITING, self._config.roster[self._queues_behind].name
         if self._arrived:
             return Reason.UNREACHABLE if self._unreachable else Reason.ARRIVED, self._unreachable
-        (x, y, z), limit = self._wanted, self._limit or self._obstruction
+        x, y, z = self._wanted
+        limit = self._limit or self._obstruction
         is_trying = self._obstruction is not None or norm(x, y, z) > 2.0 * self._step
         if is_trying and self._watch.idle >= self._patience:
             return Reason.BLOCKED, "" if limit is None else blocker((limit,), self._config.names)

@@ -15,8 +15,8 @@ import numpy as np
 from scipy.optimize import linear_sum_assignment
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.motion.behaviours.common.goal_seeking import GAIN
 from swarm_consensus.motion.behaviours.common.making_way import making_way
-from swarm_consensus.motion.behaviours.go_to import GAIN
 from swarm_consensus.motion.planning.path_planner import GRAZE
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.robot.guidance.yield_requests import FIRST, HOME

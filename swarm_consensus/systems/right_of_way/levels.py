@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from swarm_consensus.motion.behaviours.go_to import GAIN
+from swarm_consensus.motion.behaviours.common.goal_seeking import GAIN
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.utilities.arrays import Array
 

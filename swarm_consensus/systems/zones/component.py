@@ -15,7 +15,7 @@ from msgspec.structs import asdict, replace
 
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.behaviours.go_to import GAIN
+from swarm_consensus.motion.behaviours.common.goal_seeking import GAIN
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.network.decoded_frame import note
