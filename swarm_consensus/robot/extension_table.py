@@ -1,4 +1,4 @@
-"""The extensions, and which robots have them. This is the only place in which a robot's core names one.
+"""The extensions, and which robots have them. The path planner has a table of its own, in `planning.extensions`.
 
 Most are selected at the start, or by an update of the site. A robot without systems and without an autopilot seldom
 returns, lands or gives way, so those extensions join it in the tick in which an order or a frame first calls for them.

@@ -150,7 +150,7 @@ class ExcursionControl:
         if own is not None and territories.holds:
             excursion.area = self._shapes.inner(own.shape)
             closed = self._outside(own.shape)
-        self._planner.close(closed, self._shapes.clearance)
+        self._planner.close(closed, self._shapes.clearance, "a territory")
 
     def _outside(self, shape: shapely.Polygon) -> shapely.Geometry:
         return shapely.Polygon(self._config.fence).union(shape).envelope.buffer(1.0).envelope.difference(shape)

@@ -12,10 +12,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from swarm_consensus.flight.column import FlightColumn
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Heard, Trail, Trails, decode, messages_of
 from swarm_consensus.robot.agent import Agent
-from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput
+from swarm_consensus.robot.messages import Odometry, TickInput, TickOutput
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.body import Body, VehicleControl
 from swarm_consensus.robot.tracking.following import VehiclePose, follow, rest_point
@@ -263,7 +264,8 @@ def test_rover_with_inertia_is_at_ground_level_for_any_altitude_datum(orders: Or
 @pytest.mark.parametrize(("error", "grounded"), [(0.0, True), (0.3, True), (-0.3, True), (2.0, False)])
 def test_parked_drone_counts_as_grounded_despite_altitude_drift(orders: Orders, error: float, grounded: bool) -> None:
     agent, control = copters(orders), VehicleControl()
-    control.column, control.top = LifeState.READY, 4.0
+    control.held = FlightColumn(agent.config, agent.parts.shield)
+    control.held.top = 4.0
     shield, pose = agent.parts.shield, VehiclePose(tick_input(0, (0.0, 0.0, COPTER.height + error)).odometry)
     Body(agent.config, shield).check(0, pose, control, True, 0)
     peer = replace(agent.config.roster[0], flies=True, height=COPTER.height)

@@ -16,6 +16,7 @@ from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.rule import Measurement
+from swarm_consensus.safety.rules import add_needed_rules
 from swarm_consensus.safety.rules.rovers.teammates.floor import GAP, TeammateFloor
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlaces, may_be_cleared
 from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
@@ -43,10 +44,8 @@ class GatedRover:
         self.config, self.walls = config, walls
         self.peers = PeerTable(config, 0)
         self.filter = SafetyFilter(config, self.peers)
-        self.scans = ScanRule(self.filter)
-        self.filter.add(self.scans)
-        self.rule = TeammateRule(self.filter)
-        self.filter.add(self.rule)
+        add_needed_rules(self.filter)
+        self.scans, self.rule = self.filter.get(ScanRule), self.filter.get(TeammateRule)
         self.gate = CommandGate(config, [self.rule])
         self.response = RoverResponse(config.vehicle, STEP)
         self.position = complex(*config.start[:2])
@@ -71,7 +70,8 @@ class GatedRover:
     def see(self, tick, scans, speed):
         vehicle = Measurement(tick, None)
         vehicle.scans, vehicle.forward = scans, speed
-        self.filter.observe(vehicle)
+        self.scans.observe(vehicle)
+        self.rule.observe(vehicle)
 
     def advance(self, time):
         way, _ = self.response.advance(self.command * (time < self.expires - 1e-9), 0.0)
@@ -132,7 +132,7 @@ def test_a_sweep_that_is_too_slow_to_clear_any_place_does_not_lift_the_limit():
     slow = HEAVY | {"scanner": HEAVY["scanner"] | {"rate_hz": 1, "timeout_s": 2}}
     rover, _ = rovers([[-2, 0], [2, 0]], (slow, slow), [box(-30, side * 0.6, 30, side * 0.9) for side in (-1, 1)])
     rover.tick(0, rover.position + 2.0 * RADIUS + 0.2)
-    rover.rule.update(rover.peers, is_located=False, creeps=False, off_floor=0.0)
+    rover.rule._set_limits(is_located=False, creeps=False, off_floor=0.0)
     assert rover.rule.path.steady_length(rover.rule.limit, 0.0) < 0.2 / (1.0 + rover.config.teammates.ratio)
 
 

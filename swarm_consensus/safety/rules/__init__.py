@@ -64,3 +64,8 @@ def wall_clearance(config: SafetyConfig) -> float:
     if config.vehicle.footprint is None:
         return turning_clearance(config)
     return float(import_module(f"{__name__}.rovers.clearances").rectangle_clearance(config))
+
+
+def uses_passages(config: SafetyConfig) -> bool:
+    """Return whether a robot drives where its bounding circle does not fit."""
+    return wall_clearance(config) < turning_clearance(config)

@@ -19,11 +19,6 @@ def rectangle_clearance(config: SafetyConfig) -> float:
     return min(beside, turning) if shape.radius + shape.margin < turning + STEERING else turning
 
 
-def uses_passages(config: SafetyConfig) -> bool:
-    """Return whether a robot drives where its bounding circle does not fit."""
-    return rectangle_clearance(config) < turning_clearance(config)
-
-
 def passage_clearance(config: SafetyConfig) -> float:
     """Return the distance from the setpoint to mapped walls in a passage, m."""
     body: float = config.vehicle.inner_radius

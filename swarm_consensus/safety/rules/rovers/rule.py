@@ -17,8 +17,9 @@ from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.rule import Measurement, Rule, RuleRow, SpeedCaps
+from swarm_consensus.safety.rules import uses_passages
 from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
-from swarm_consensus.safety.rules.rovers.clearances import corridor_clearance, passage_clearance, uses_passages
+from swarm_consensus.safety.rules.rovers.clearances import corridor_clearance, passage_clearance
 from swarm_consensus.safety.rules.rovers.corridor import CorridorRule
 from swarm_consensus.safety.rules.rovers.teammates.floor import own_floor
 from swarm_consensus.safety.rules.scans.rule import ScanRule
