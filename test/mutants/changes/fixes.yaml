@@ -21,7 +21,7 @@ an idle robot keeps pushing towards its start:
   new: return intent
   origin: reverts 41e2d9e0
 two poses of one tick discredit the twist:
-  file: robot/tracking/tracking.py
+  file: robot/tracking/twist_check.py
   old: ' or 0 < pose.odometry.tick == last.odometry.tick'
   new: ''
   origin: reverts 8a484e11
@@ -158,9 +158,9 @@ the recorder keeps answers from between two calls:
   new: 'if False:'
   origin: the replay of a delivery on real nodes
 a landing ends with its cause:
-  file: robot/life/control.py
-  old: (life.descent is Descent.NONE and not life.released)
-  new: life.descent is Descent.NONE
+  file: flight/sortie.py
+  old: (cycle.descent is Descent.NONE and not cycle.released)
+  new: cycle.descent is Descent.NONE
   origin: the survey search, seed 523
 a path cannot end in the region of a lost drone:
   file: robot/planning/lost_robot_paths.py
@@ -168,7 +168,7 @@ a path cannot end in the region of a lost drone:
   new: if len(point) > 1 or not
   origin: the survey search, seed 256
 a take-off ignores where a lost drone may be:
-  file: robot/life/control.py
+  file: flight/take_off.py
   old: contact[robot] + unsure -
   new: contact[robot] -
   origin: the survey search, seed 313
@@ -194,7 +194,8 @@ a replica is current without a read:
   origin: a cancellation just after a submission
 an internal error in the tick does not stop the robot:
   file: robot/stops.py
-  old: "    (_internal_error, False),\n"
+  old: |2
+        StopRow.INTERNAL_ERROR: _internal_error,
   new: ''
   origin: an order that ended every node
 a replica goes on after a failed entry:

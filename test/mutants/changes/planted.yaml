@@ -543,13 +543,13 @@ a drone arms at its boot:
   origin: test/support/experiments/sorties.py
   guarantee: S10
 a robot stays below a descending drone:
-  file: robot/guidance/sources.py
-  old: gives_way = self._neighbours.has_cylinders and
-  new: gives_way = False and
+  file: flight/giving_way.py
+  old: if not neighbours.has_cylinders or
+  new: if True or
   origin: test/support/experiments/sorties.py
 a drone that is cut off does not descend:
   file: safety/shield.py
-  old: is_heard = self.blind_landing.is_granted or (
+  old: is_heard = self.is_forced_down or (
   new: is_heard = (
   origin: test/support/experiments/sorties.py
 a task holder acts without a lease:
@@ -581,9 +581,9 @@ an old scan stays current:
   new: 'if self._errors[scanner] or self._times[scanner] == -math.inf:'
   origin: test/support/experiments/unmapped_obstacles.py
 scans constrain nothing:
-  file: safety/filter.py
-  old: self.outline = None if is_off else perception.outline
-  new: self.outline = None
+  file: safety/rules/scans/rule.py
+  old: walls.sensed = None if is_off else perception.outline
+  new: walls.sensed = None
   origin: test/support/experiments/unmapped_obstacles.py
   guarantee: S11
 shared views hide the shadows:

@@ -78,11 +78,9 @@ random 1.11:
                 self._learn(sender, tick, x, y, z, 1.0)
   origin: drawn with seed 1
 random 1.12:
-  file: safety/filter.py
-  old: |2
-                into.add(0.0, 0.0, -1.0, 0.0, self._gain * max(low, 0.0), _LOWEST)
-  new: |2
-                into.add(0.0, 0.0, (1.0), 0.0, self._gain * max(low, 0.0), _LOWEST)
+  file: safety/area_rules.py
+  old: into.add(0.0, 0.0, -1.0, 0.0,
+  new: into.add(0.0, 0.0, 1.0, 0.0,
   origin: drawn with seed 1
 random 1.13:
   file: robot/life/control.py
@@ -113,11 +111,9 @@ random 1.16:
             if False:
   origin: drawn with seed 1
 random 1.17:
-  file: robot/tracking/body.py
-  old: |2
-            ground = rest if abs(ground - rest) < LIFT else ground
-  new: |2
-            ground = rest if False else ground
+  file: flight/column.py
+  old: 'if abs(bottom - resting) < LIFT:'
+  new: 'if False:'
   origin: drawn with seed 1
 random 1.18:
   file: robot/tracking/pose_monitor.py

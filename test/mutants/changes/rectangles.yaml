@@ -1,20 +1,20 @@
 # Faults that each remove one rule on which the clearance of a rover's true body rests.
 the gate ignores the rectangle:
-  file: safety/gate.py
-  old: 'share *= self._body.share(share * forward, share * yaw_rate)'
-  new: 'pass'
+  file: safety/rules/rovers/body/rule.py
+  old: return share * self.share(share * linear[0], share * yaw_rate) if self.is_checking else share
+  new: return share
   origin: docs/specification/guarantees.md
   guarantee: S16
 the gate forgets its commands:
-  file: safety/gate.py
-  old: 'self._body.momentum.note(share * linear[0], share * yaw_rate)'
-  new: 'pass'
+  file: safety/rules/rovers/body/rule.py
+  old: self.momentum.note(share * linear[0], share * yaw_rate)
+  new: pass
   origin: docs/specification/guarantees.md
   guarantee: S16
 the shield's gate has no rectangle:
-  file: safety/shield.py
-  old: 'CommandGate(config, self.filter.body,'
-  new: 'CommandGate(config, None,'
+  file: safety/rules/rovers/rule.py
+  old: return self.body.let_through(linear, yaw_rate, share)
+  new: return share
   origin: docs/specification/guarantees.md
   guarantee: S16
 a sweep ignores the command timeout:
@@ -114,9 +114,9 @@ the tick sends a command that the gate has not recorded:
   origin: docs/specification/guarantees.md
   guarantee: S16
 the gate checks no turn beside what has come near:
-  file: safety/filter.py
-  old: 'body.find_intruders(off or own)'
-  new: 'pass'
+  file: safety/rules/rovers/rule.py
+  old: body.find_intruders(place)
+  new: pass
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle that keeps its circle ignores what has come near:
@@ -186,9 +186,9 @@ commands are forgotten before old odometry shows them:
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rover swings at its station when its way out is blocked:
-  file: robot/guidance/guidance.py
-  old: 'through.is_close = shield.filter.is_close'
-  new: 'pass'
+  file: robot/guidance/steps.py
+  old: through.is_close = shield.walls.is_gated
+  new: pass
   origin: docs/specification/collisions.md
   guarantee: S16
 a teammate is only as wide as it shows:
@@ -217,20 +217,20 @@ a wide blind sector counts as a post:
   guarantee: S13
 a speed limit ignores the corners:
   file: safety/gate.py
-  old: "        if self._has_corners:\n            excess"
-  new: "        if False:\n            excess"
+  old: 'if not self._is_round:'
+  new: 'if False:'
   origin: docs/specification/guarantees.md
   guarantee: S17
 the limit of a zone ignores the corners:
-  file: safety/gate.py
-  old: fastest = self._vehicle.fastest_point(speed, yaw_rate)
-  new: fastest = speed
+  file: safety/rules/rovers/speed_limits.py
+  old: fastest = self._vehicle.fastest_point(norm(linear[0], linear[1], linear[2]), yaw_rate)
+  new: fastest = norm(linear[0], linear[1], linear[2])
   origin: docs/specification/guarantees.md
   guarantee: S17
 corners keep their speed among people:
-  file: safety/filter.py
-  old: 'people.corner_limit(forward, yaw_rate)'
-  new: 'math.inf'
+  file: safety/rules/rovers/rule.py
+  old: people.corner_limit(forward, yaw_rate)
+  new: math.inf
   origin: docs/specification/guarantees.md
   guarantee: S12
 zones ignore reported position errors:
@@ -240,9 +240,9 @@ zones ignore reported position errors:
   origin: docs/specification/guarantees.md
   guarantee: S17
 a rectangle turns although it has no gap:
-  file: safety/gate.py
-  old: 'teammates.limit == 0.0:'
-  new: 'False:'
+  file: safety/rules/rovers/teammates/rule.py
+  old: if limit == 0.0 and
+  new: if False and
   origin: docs/specification/guarantees.md
   guarantee: S19
 a rectangle leaves the floor of its teammates:

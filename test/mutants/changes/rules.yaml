@@ -1,26 +1,26 @@
 # Faults that each remove one rule on which a stated guarantee rests.
 the shield ignores a stop:
   file: safety/shield.py
-  old: may_move = stop is None or stop.regains
-  new: may_move = True
+  old: return request if stop is None or stop.regains else None
+  new: return request
   origin: docs/specification/guarantees.md
   guarantee: shield
 the shield ignores an announced stop:
   file: safety/shield.py
-  old: ' and not self.stays and'
-  new: ' and'
+  old: ' or self.stays or'
+  new: ' or'
   origin: docs/specification/guarantees.md
   guarantee: shield
 the shield ignores stale neighbours:
-  file: safety/shield.py
-  old: robot = peers.links.stale(peers.places, tick)
-  new: robot = None
+  file: safety/contact.py
+  old: stale = peers.links.stale(peers.places, tick)
+  new: stale = None
   origin: docs/specification/guarantees.md
   guarantee: shield
 a robot moves before it is admitted:
   file: safety/shield.py
-  old: is_free = self.admitted and is_heard
-  new: is_free = is_heard
+  old: if not self.admitted or not is_heard
+  new: if not is_heard
   origin: docs/specification/guarantees.md
   guarantee: S2
 unacknowledged travel is not limited:
@@ -37,31 +37,31 @@ a drone without a radio travels any distance:
   guarantee: S10
 a drone leaves its column unheard:
   file: safety/shield.py
-  old: ' and self.in_column is None)'
+  old: ' and self.pinned is None)'
   new: )
   origin: docs/specification/guarantees.md
   guarantee: S10
 both robots of a pair win the tie:
-  file: safety/shield.py
-  old: first, second = (is_down, landed) if other else (landed, is_down)
-  new: first, second = bool(other), False
+  file: safety/rules/flight/grounded.py
+  old: (is_down, peers.is_other_grounded) if other else (peers.is_other_grounded, is_down)
+  new: bool(other), False
   origin: docs/specification/guarantees.md
   guarantee: partitions
 links constrain nothing:
-  file: safety/filter.py
-  old: if holds[robot] and max_lengths
-  new: if False and max_lengths
+  file: safety/neighbour_rule.py
+  old: if peers.links.holds[robot] and
+  new: if False and
   origin: docs/specification/guarantees.md
   guarantee: S1
 walls constrain nothing:
-  file: safety/filter.py
-  old: self._space.keep_clear(into, own, self.clearance, self.horizon, self._gain)
+  file: safety/wall_rule.py
+  old: self.space.keep_clear(into, self._own, self.clearance, self._horizon, self._gain)
   new: pass
   origin: docs/specification/guarantees.md
   guarantee: S2
 the altitude band has no ceiling:
-  file: safety/filter.py
-  old: 'if into.flies and high < self.horizon:'
+  file: safety/area_rules.py
+  old: 'if above < self._lookahead.horizon:'
   new: 'if False:'
   origin: docs/specification/guarantees.md
   guarantee: S2
@@ -401,7 +401,7 @@ the gate passes a late command:
   guarantee: shield
 the gate passes any speed:
   file: safety/gate.py
-  old: return 1.0 if excess <= 1.0 + _ROUNDING else 1.0 / excess
+  old: return 1.0 if excess <= 1.0 + ROUNDING_SHARE else 1.0 / excess
   new: return 1.0
   origin: docs/specification/guarantees.md
   guarantee: shield
@@ -430,16 +430,15 @@ a remembered scan has no margin across its beams:
   origin: docs/specification/guarantees.md
   guarantee: S11
 a placement ignores borders:
-  file: safety/base_case.py
-  old: |2
-            self._check_borders()
-  new: ''
+  file: safety/rules/territories/rule.py
+  old: if is_binding and not border
+  new: if False and not border
   origin: docs/specification/guarantees.md
   guarantee: S14
 a rover may land blind:
-  file: safety/blind_landing.py
-  old: ' and self._flies'
-  new: ''
+  file: safety/shield.py
+  old: is_forced and self.config.vehicle.dims == 3
+  new: is_forced
   origin: docs/specification/guarantees.md
   guarantee: motion lease
 the upper drone does not wait for the lower:
@@ -490,7 +489,7 @@ a new disk forgets the load:
 a robot drives off during an action:
   file: robot/stops.py
   old: |2
-        (_acting, False),
+        StopRow.ACTING: _acting,
   new: ''
   origin: docs/specification/stations.md
   guarantee: actions run at rest
@@ -518,15 +517,19 @@ a robot that keeps failing stays in service:
   new: 'if False:'
   origin: docs/specification/stations.md
 a corridor has no sides and no end:
-  file: safety/filter.py
-  old: self.corridor.keep(into, own, self._gain)
-  new: pass
+  file: safety/rules/rovers/corridor.py
+  old: 'if corridor is None:'
+  new: 'if True:'
   origin: docs/specification/guarantees.md
   guarantee: S2
 a corridor has no speed limit:
   file: safety/rules/rovers/corridor.py
-  old: return math.inf if self.active is None else SPEED
-  new: return math.inf
+  old: |-
+    if self.active is not None:
+                caps
+  new: |-
+    if False:
+                caps
   origin: docs/specification/guarantees.md
   guarantee: S2
 a delayed submission is not checked again:

@@ -6,22 +6,15 @@ a robot switches to a site that it does not meet:
   origin: docs/specification/site-updates.md
   guarantee: site updates
 the shield keeps the old walls:
-  file: safety/filter.py
-  old: |-
-    config = self._config
-            self._space = FreeSpace(config.obstacles, config.fence)
-  new: config = self._config
+  file: safety/wall_rule.py
+  old: self.space = FreeSpace(self._config.obstacles, self._config.fence)
+  new: pass
   origin: docs/specification/site-updates.md
   guarantee: site updates
 the gate ignores the speed limits of an update:
-  file: safety/gate.py
-  old: |-
-    a new site needs."""
-            self._body = body
-            self._zones = zones
-  new: |-
-    a new site needs."""
-            self._body = body
+  file: safety/shield.py
+  old: CommandGate(config, self.filter.rules)
+  new: CommandGate(config, list(self.filter.rules))
   origin: docs/specification/site-updates.md
   guarantee: site updates
 a robot reports a site that it has not stored:
@@ -103,8 +96,8 @@ a restarted robot trusts its parking areas:
   origin: docs/specification/site-updates.md
   guarantee: site updates
 a robot keeps the walls that block the radio:
-  file: robot/parts.py
-  old: self.neighbours.follow_site()
+  file: rovers/site_extension.py
+  old: robot.neighbours.follow_site()
   new: pass
   origin: docs/specification/site-updates.md
   guarantee: site updates

@@ -1,8 +1,8 @@
 # Faults that each remove one rule on which the separation by scanners rests.
 teammates count as stationary obstacles:
-  file: safety/gate.py
-  old: 'share = teammates.limit / speed'
-  new: 'pass'
+  file: safety/rules/rovers/teammates/rule.py
+  old: return limit / speed if share * speed > limit else share
+  new: return share
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot takes the whole gap:
@@ -30,9 +30,9 @@ the path ignores the command timeout:
   origin: docs/specification/dead-spots.md
   guarantee: S19
 the path ignores commands:
-  file: safety/gate.py
-  old: 'self._teammates.path.note(share * linear[0])'
-  new: 'pass'
+  file: safety/rules/rovers/teammates/rule.py
+  old: self.path.note(share * linear[0])
+  new: pass
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a scan of any age allows a command:
@@ -97,8 +97,8 @@ a robot moves unheard for ever:
   guarantee: S19
 the shield's gate has no teammates:
   file: safety/shield.py
-  old: 'self.filter.body, self.filter.teammates, '
-  new: 'self.filter.body, None, '
+  old: CommandGate(config, self.filter.rules)
+  new: CommandGate(config, [each for each in self.filter.rules if each.row.name != "TEAMMATES"])
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot without a quorum ignores one that had shut down:

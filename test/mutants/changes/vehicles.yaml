@@ -20,8 +20,8 @@ a drone arms with an unknown charge:
   new: 'False'
   origin: docs/autopilots.md
 a drone flies on after its battery has fallen silent:
-  file: robot/life/control.py
-  old: self._endurance.must_return or self.faults.has_lost_charge
+  file: flight/sortie.py
+  old: self._endurance.must_return or self._faults.has_lost_charge
   new: self._endurance.must_return
   origin: docs/flying.md
 a frozen pose is retried without end:

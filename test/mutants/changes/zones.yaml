@@ -1,8 +1,8 @@
 # Faults that each remove one rule on which the guarantees for zones rest.
 the gate ignores speed limits:
-  file: safety/gate.py
-  old: share = allowed / fastest
-  new: pass
+  file: safety/rules/rovers/speed_limits.py
+  old: return allowed / fastest if share * fastest > allowed * (1.0 + ROUNDING_SHARE) else share
+  new: return share
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit allows for no braking:
@@ -105,13 +105,13 @@ a speed limit expects no turn:
   origin: docs/specification/zones.md
   guarantee: S17
 a speed limit forgets the last commands:
-  file: safety/gate.py
-  old: 'if self._zones is not None and share:'
-  new: 'if False:'
+  file: safety/rules/rovers/speed_limits.py
+  old: self._bound.note(share * self._vehicle
+  new: (share * self._vehicle
   origin: docs/specification/zones.md
   guarantee: S17
 a braking vehicle may turn towards a zone:
-  file: safety/gate.py
+  file: safety/rules/rovers/speed_limits.py
   old: 'if allowed == 0.0:'
   new: 'if False:'
   origin: docs/specification/zones.md
