@@ -122,6 +122,7 @@ nav:
       - specification/unmapped-obstacles.md
       - specification/membership.md
       - specification/design.md
+      - specification/core.md
       - specification/order-to-wheels.md
       - specification/laws.md
       - specification/vehicles.md

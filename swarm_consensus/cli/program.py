@@ -114,6 +114,7 @@ def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
     add_vehicle(check)
     drawn = "draw the site to this PNG file (default, for one world with obstacles: runs/<file>-site.png)"
     check.add_argument("--draw", type=Path, metavar="FILE", help=drawn)
+    check.add_argument("--verbose", action="store_true", help="also list each robot's stops, steps and rules, in order")
     check.set_defaults(command=_check)
     _add_import(subcommands.add_parser("import", help="create a world file from a map"))
     schema = subcommands.add_parser("schema", help="print the JSON schema of world files, for editors")
@@ -341,6 +342,8 @@ def _check(args: argparse.Namespace) -> int:
                 raise InputError(found)
             scenario, scaling = _refitted(name, scenario, args.vehicle)
             _describe(name, scenario, scaling)
+            if args.verbose:
+                _list_composition(name, scenario)
         except InputError as error:
             problems += error.problems
         if scenario is not None and is_single and (args.draw or any(sure(lambda world: world.obstacles, scenario))):
@@ -401,6 +404,12 @@ def _describe(name: str, scenario: Scenario, scaling: str) -> None:
         prediction, crowded = predict_airtime(scenario)
         sys.stdout.write(f"{name}: {prediction}\n")
         sys.stderr.write(f"swarm: warning: {name}: {crowded}\n" if crowded else "")
+
+
+def _list_composition(name: str, scenario: Scenario) -> None:
+    from swarm_consensus.cli.composition import composition_lines  # noqa: PLC0415 - loads the robot
+
+    sys.stdout.writelines(f"{name}: {line}\n" for line in composition_lines(scenario))
 
 
 def _drawn(scenario: Scenario, path: Path | None, name: str) -> str:

@@ -141,6 +141,7 @@ class Agent:
         guidance, shield, tracking = robot.guidance, robot.shield, robot.tracking
         if now is None:
             self.decision = self._role.decide_unplaced()
+            guidance.decision = self.decision
             return STOP
 
         # Propose. Nothing here can break a guarantee.
@@ -163,7 +164,7 @@ class Agent:
         if self._now is None and not self._role.sends_unplaced:
             return b""
         topic = robot.guidance.mission.topic
-        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, self.parts.given.tick)
+        return robot.radio.send(robot.shield, robot.tracking.body, self.decision, topic, robot.given.tick)
 
     def _output(self, command: VelocityCommand, frame: bytes, report: bool) -> TickOutput:
         return TickOutput(command, frame, status_of(self.parts, self.decision) if report else None)

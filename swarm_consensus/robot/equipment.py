@@ -15,4 +15,5 @@ class Equipment:
     orders: Any  # settings; only the factory reads them
     readings: int = 0  # numbers that its sensors add to each tick input
     keeps_files: bool = True  # its component stores files that must survive a crash
+    may_part: bool = True  # its component may order the robot home, or read its territories
     founders: Any = None  # initial membership of its replicated log; None: it needs no log storage

@@ -27,8 +27,8 @@ def _has_sorties(robot: Parts) -> bool:
     """Systems may order a robot home or ask for a territory, and a stored territory must be obeyed."""
     config = robot.config
     flies_sorties = rules.has_autopilots(config) or config.terrain is not None or robot.life.pad.was_left
-    may_part = bool(config.systems or config.apart or config.battery or robot.disk.load(TERRITORY_FILE))
-    return flies_sorties or may_part
+    may_part = any(system.may_part for system in config.systems) or config.apart > 0.0 or config.battery is not None
+    return flies_sorties or may_part or bool(robot.disk.load(TERRITORY_FILE))
 
 
 def _begins_sortie(robot: Parts) -> bool:

@@ -53,7 +53,7 @@ class Parts:
         self.secrets = secrets
         self.given = TickInput(-1, None, ())
         self.obstruction = ""
-        self.offered: dict[str, Any] = {}
+        self.offered: dict[str, Any] = {"territories": None}
         self.extensions: list[Extension] = []
         self.stops: RowTable[StopCheck] = RowTable()
         self.intents = Intents()

@@ -80,7 +80,7 @@ class Steering:
     @property
     def equipment(self) -> Equipment:
         """What connects a robot to this object, for `TickLoop`."""
-        return Equipment(_SteeredRobot, self, keeps_files=False)
+        return Equipment(_SteeredRobot, self, keeps_files=False, may_part=False)
 
     def guarded(self, executor: Callable[[TaskAction], Any], request: TaskAction) -> Any:
         """Call the user's executor. If it raises, the action stays pending, and `error` keeps the exception."""
