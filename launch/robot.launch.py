@@ -33,7 +33,7 @@ from swarm_consensus.ros.environment import simulation_variables, unannounced_va
 from swarm_consensus.ros.launching.caller import call
 from swarm_consensus.vehicles.bases import SIMULATED
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
-from swarm_consensus.vehicles.nav2.option import NAVIGATIONS
+from swarm_consensus.vehicles.navigation import NAVIGATIONS
 from swarm_consensus.vehicles.scanners import scan_topic
 
 DRIVERS = {  # executable, and an example of `connection`

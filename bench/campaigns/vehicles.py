@@ -34,6 +34,7 @@ from rich.table import Table
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
+from swarm_consensus.flight.checks.stacking import stacked_goals, stacked_starts
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import Status
@@ -56,7 +57,6 @@ from swarm_consensus.scenario import (
 )
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import PlacedRobot, place
-from swarm_consensus.scenario.stacking import stacked_goals, stacked_starts
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain

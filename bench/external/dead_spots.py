@@ -20,7 +20,7 @@ from swarm_consensus import Simulation
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered
+from swarm_consensus.scenario.access_points import access_points_of, are_covered
 
 PERFECT = {"range_m": 100}
 CASES = {

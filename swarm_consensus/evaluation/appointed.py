@@ -6,16 +6,14 @@ from collections.abc import Iterator, Sequence
 
 from swarm_consensus.evaluation.airtime import AirtimeJudge
 from swarm_consensus.evaluation.assumptions import AssumptionJudge
+from swarm_consensus.evaluation.extensions import evaluation_extensions
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.landings import SortieJudge
 from swarm_consensus.evaluation.law import LawJudge
-from swarm_consensus.evaluation.sorties import MotorJudge, SortieJudge
-from swarm_consensus.evaluation.station_contacts import StationJudge, contact_stations
-from swarm_consensus.evaluation.terrain import TerrainJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.simulation.record import TickRecord
 
 MOST = 3  # maximum number of failures reported
@@ -71,15 +69,11 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.pedestrians import PedestrianJudge  # noqa: PLC0415 - most worlds have none
 
         judges.append(PedestrianJudge(scenario, robots, tell))
-    if any(stations := contact_stations(scenario, robots)):
-        judges.append(StationJudge(robots, stations, 1.0 / scenario.control.rate_hz))
     judges.append(AssumptionJudge(scenario, robots, tell))
     if any(robot.model.dims == 3 for robot in robots):
         judges.append(SortieJudge(scenario, robots, tell))
-    if (terrain := terrain_of(scenario)) is not None:
-        judges.append(TerrainJudge(terrain, robots))
-    if scenario.sortie is not None:
-        judges.append(MotorJudge(scenario, robots, tell))
+    for extension in evaluation_extensions(scenario):
+        judges += extension.judges(scenario, robots, tell)
     for system in systems_of(scenario):
         judges += system.judges(scenario, robots, tell)
     return tuple(judges)

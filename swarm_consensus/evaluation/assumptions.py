@@ -1,11 +1,10 @@
 """Checks the assumptions of docs/specification/guarantees.md against the ground truth.
 
-A3, A15 and A19 hold by the construction of the simulator.
+A3, A15 and A19 hold by the construction of the simulator. The extensions check their own assumptions.
 """
 
 from __future__ import annotations
 
-import cmath
 import math
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -15,28 +14,23 @@ import numpy as np
 import shapely
 
 from swarm_consensus.evaluation.breaches import Breach, BreachLog
+from swarm_consensus.evaluation.extensions import evaluation_extensions
 from swarm_consensus.evaluation.judge import SiteRulesJudge, Tell, holds_territory
-from swarm_consensus.evaluation.speeds import fastest_speed
-from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
 from swarm_consensus.robot.messages import LifeState, Status
-from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.safety.rules.rovers.body.shape import BodyShape, outline_at
-from swarm_consensus.safety.rules.rovers.body.station import free_margin
-from swarm_consensus.safety.vehicle import RESERVE
+from swarm_consensus.safety.vehicle import LIFT, RESERVE
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.checks.robots import LIKELY, SPARE
-from swarm_consensus.scenario.checks.scanners import hidden_obstacles
+from swarm_consensus.scenario.checks.robots import SPARE
 from swarm_consensus.scenario.checks.site import top_speed
-from swarm_consensus.scenario.checks.sortie import has_autopilot
-from swarm_consensus.scenario.models import scanners_of
-from swarm_consensus.scenario.placement import PlacedRobot, separation, start_gap
-from swarm_consensus.scenario.terrain import levelled, terrain_of
+from swarm_consensus.scenario.ground import levelled, terrain_of
+from swarm_consensus.scenario.models import has_autopilot
+from swarm_consensus.scenario.placement import PlacedRobot, separation
 from swarm_consensus.scenario.world import roof_of, stop_of
 from swarm_consensus.simulation.physics.world import Contact
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array, length
 
 ROUND_OFF = 1e-6  # m, or m/s
+_SINKING = 0.1  # m/s, above the ripple of a physics engine
 _BATCH = 100  # ticks that are checked in one array operation
 _UNKNOWN = np.full(3, np.nan)  # exceeds no bound
 
@@ -60,7 +54,9 @@ class AssumptionJudge(SiteRulesJudge):
         self._restarts = [each for each in scenario.faults if each.new_computer and each.restart_s is not None]
         self._holders: set[str] = set()  # of a territory, by their last status
         self._log = BreachLog()
-        self._vehicles = VehicleAssumptions(scenario, robots, self._log)
+        checks = [extension.assumptions(scenario, robots, self._log) for extension in evaluation_extensions(scenario)]
+        self._checks = [check for check in checks if check is not None]
+        self._roofs = [(shapely.Polygon(each.polygon_m), roof_of(each)) for each in scenario.obstacles]
         self._statuses: tuple[Status | None, ...] = (None,) * len(robots)  # of the last tick
         self._record: TickRecord | None = None  # of the coming period
         self._periods: list[tuple[TickRecord, Array]] = []  # not checked yet, with the true positions at their ends
@@ -69,22 +65,22 @@ class AssumptionJudge(SiteRulesJudge):
         self._off: dict[
             int, tuple[list[float], str]
         ] = {}  # where each robot lost power, and the assumption that holds it
-        for breach, other in _scripted(scenario, robots):
-            self._log.note(breach, lasts=True, other=other)
+        for breach in _scripted(scenario):
+            self._log.note(breach, lasts=True)
 
     def look(self, record: TickRecord) -> None:
         before, self._statuses = self._statuses, record.status
         # between two reports of a node, its last status is repeated
         fresh = [None if new is old else new for new, old in zip(record.status, before, strict=True)]
         self._record = msgspec.structs.replace(record, status=tuple(fresh))
-        self._vehicles.look(record)
+        for check in self._checks:
+            check.look(record)
+        if record.may_land:
+            self._check_landings(record)
         if self._restarts:
             self._check_territories(record)
         if self._off or False in record.alive.tolist():
             self._check_unpowered(record)
-        for index, obstacle in enumerate(self._scenario.obstacles):
-            if not obstacle.known and record.tick == math.ceil(obstacle.from_s / self._period - ROUND_OFF):
-                self._check_clearance(record, index)
 
     def observe(self, path: Array, time: float) -> None:
         if self._record is not None and self._record.odometry:
@@ -158,7 +154,8 @@ class AssumptionJudge(SiteRulesJudge):
                 continue
             self._note(time, "A1", robot, "tracking error in m", error[tick, robot], self._reach[robot])
             if name not in self._strayed:
-                self._tell(time, f"{name} exceeds its tracking error bound" + f" ({status.text})" * status.is_stopped)
+                why = f" ({status.text})" if status.is_stopped else ""
+                self._tell(time, f"{name} exceeds its tracking error bound{why}")
             self._strayed[name] = max(float(error[tick, robot] - self._reach[robot]), self._strayed.get(name, 0.0))
 
     def _check_odometry(self, records: Sequence[TickRecord], off: Array) -> None:
@@ -234,10 +231,27 @@ class AssumptionJudge(SiteRulesJudge):
 
     def _core(self, record: TickRecord, robot: int) -> tuple[shapely.Geometry, float]:
         """Return a shape on the ground, and the distance by which the robot's body reaches beyond it, m."""
-        model, (x, y, _) = self._robots[robot].model, record.truth.position[robot].tolist()
-        if model.footprint is None:
-            return shapely.Point(x, y), model.radius
-        return outline_at(model.footprint, complex(x, y), heading_of(record.truth.orientation[robot])), 0.0
+        for check in self._checks:
+            if (outline := check.outline(record, robot)) is not None:
+                return outline, 0.0
+        return shapely.Point(record.truth.position[robot, :2]), self._robots[robot].model.radius
+
+    def _check_landings(self, record: TickRecord) -> None:
+        """A14: a drone that sinks to land has another robot or an obstacle below it."""
+        places = record.truth.position.tolist()
+        climbs = record.truth.velocity[:, 2].tolist()
+        for robot in [each for each in sorted(record.may_land) if climbs[each] < -_SINKING]:
+            x, y, z = places[robot]
+            radius = self._robots[robot].model.radius
+            gaps = [polygon.distance(shapely.Point(x, y)) for polygon, height in self._roofs if height < z]
+            gaps += [
+                math.hypot(u - x, v - y) - self._robots[other].model.radius
+                for other, (u, v, w) in enumerate(places)
+                if w < z - LIFT and other not in record.off_site
+            ]
+            if min(gaps, default=math.inf) < radius:
+                what = "horizontal distance to what is below its landing in m"
+                self._note(record.time, "A14", robot, what, min(gaps), radius)
 
     def _may_be_parked(self, record: TickRecord, robot: int) -> bool:
         """Return whether the running robots have had time to close the parking areas, and none is too near."""
@@ -251,29 +265,6 @@ class AssumptionJudge(SiteRulesJudge):
             if other != robot
         )
 
-    def _check_clearance(self, record: TickRecord, index: int) -> None:
-        """A9, when an unmapped obstacle appears."""
-        obstacle = self._scenario.obstacles[index]
-        polygon = shapely.Polygon(obstacle.polygon_m)
-        for robot, (placed, (x, y, z)) in enumerate(zip(self._robots, record.truth.position.tolist(), strict=True)):
-            model = placed.model
-            if not model.scanners or z - model.radius >= roof_of(obstacle):
-                continue
-            distance, least = polygon.distance(shapely.Point(x, y)), start_gap(model)
-            heading = heading_of(record.truth.orientation[robot])
-            nearest = complex(*shapely.shortest_line(polygon, shapely.Point(x, y)).coords[0]) - complex(x, y)
-            is_seen = any(each.faces(nearest * cmath.rect(1.0, -heading)) for each in model.scanners)
-            if record.tick and model.dims == 2 and is_seen:  # its gate checks the body, from the next scan on
-                shape, speed = BodyShape(model), fastest_speed(model, record.truth, robot)
-                distance = polygon.distance(shape.at(complex(x, y), heading))
-                unaware = max(each.timeout for each in model.scanners) + model.silence
-                least = free_margin(model, shape) + speed * unaware + model.stopping(speed)
-            if distance < least:
-                breach = Breach(
-                    record.time, "A9", placed.name, "distance to an unmapped obstacle in m", distance, least
-                )
-                self._log.note(breach, lasts=not record.tick, other=f"obstacle_{index}")
-
 
 def _coasting(robot: PlacedRobot, period: float) -> float:
     """Return how far a vehicle may move after its node has failed, m."""
@@ -281,22 +272,12 @@ def _coasting(robot: PlacedRobot, period: float) -> float:
     return speed * (model.silence + period) + model.stopping(speed) + model.reach + model.uncertainty
 
 
-def _scripted(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[tuple[Breach, str]]:
-    """Yield the breaches that the world file scripts, each with the only other body that it concerns, or ''."""
-    for robot in [each for each in robots if each.model.scanners]:
-        for index, size, value, bound in hidden_obstacles(scenario, robot.model):
-            time = scenario.obstacles[index].from_s
-            yield (
-                Breach(time, "A7", robot.name, f"{size} of obstacles[{index}] in m", value, bound),
-                f"obstacle_{index}",
-            )
-        for scanner, model in zip(scanners_of(scenario.vehicles[robot.vehicle]), robot.model.scanners, strict=True):
-            if (noise := LIKELY * scanner.noise_std_m) > model.error:
-                yield Breach(0.0, "A8", robot.name, "error of a range in m", noise, model.error), ""
+def _scripted(scenario: Scenario) -> Iterator[Breach]:
+    """Yield the breaches that the world file scripts."""
     for index, person in enumerate(scenario.pedestrians):
         if scenario.people is not None and top_speed(person) > scenario.people.walking_speed_m_s + ROUND_OFF:
             time, bound = max([person.from_s, *person.times_s[:1]]), scenario.people.walking_speed_m_s
-            yield Breach(time, "A10", f"pedestrians[{index}]", "speed in m/s", top_speed(person), bound), ""
+            yield Breach(time, "A10", f"pedestrians[{index}]", "speed in m/s", top_speed(person), bound)
     for fault in scenario.faults:
         if fault.new_computer and fault.restart_s is not None and scenario.control.starts == "anywhere":
-            yield Breach(fault.restart_s, "A12", fault.robot, "number of lost disks", 1.0, 0.0), ""
+            yield Breach(fault.restart_s, "A12", fault.robot, "number of lost disks", 1.0, 0.0)

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from swarm_consensus.evaluation.zone_marks import ZoneMark, zone_marks
+from swarm_consensus.evaluation.extensions import ZoneMark, marks_of
 from swarm_consensus.robot.shapes import LINE, DrawnShape, ground, pedestrians, unmapped
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
+from swarm_consensus.scenario.ground import band_of, wall_height
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import band_of, wall_height
 from swarm_consensus.scenario.world import is_present, is_temporary, roof_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
@@ -51,7 +51,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
             for each in scenario.obstacles
         ],
         "altitude": list(band_of(scenario)),
-        **({"zones": [mark._asdict() for mark in zone_marks(scenario)]} if scenario.zones else {}),
+        **({"zones": [mark._asdict() for mark in marks_of(scenario)]} if scenario.zones else {}),
         "parking": scenario.parking_m,
         "places": [{"name": each.name, "at": each.at_m[:2], "heading": each.heading_rad} for each in scenario.places],
         "docks": [
@@ -78,7 +78,7 @@ def ground_of(scenario: Scenario) -> list[DrawnShape]:
         if not each.known and not is_temporary(each)
     ]
     docks = [(each.position_m, each.reach_m) for each in scenario.docks]
-    zones = [shape for number, mark in enumerate(zone_marks(scenario)) for shape in _zone_shapes(number, mark)]
+    zones = [shape for number, mark in enumerate(marks_of(scenario)) for shape in _zone_shapes(number, mark)]
     return [*ground(fence_corners(scenario.bounds_m), walls, docks), *others, *zones]
 
 

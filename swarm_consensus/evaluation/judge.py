@@ -12,6 +12,7 @@ from swarm_consensus.evaluation.column import Column
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.safety.territory import ClaimStage
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.simulation.physics.world import Contact
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
 
@@ -98,6 +99,17 @@ class Judge:
     def notes(self) -> Iterable[str]:
         """Return remarks to show with the verdict."""
         return ()
+
+
+class TouchJudge(Judge):
+    """A shipped evaluator that tells the touches that a world file asks for from collisions."""
+
+    def is_intended(self, contact: Contact) -> bool:
+        raise NotImplementedError
+
+    def follow_walls(self, world: Scenario) -> None:
+        """Judge by another site from the next record on. Its obstacles are numbered as in contacts."""
+        raise NotImplementedError
 
 
 class SiteRulesJudge(Judge):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Sequence
 
 import numpy as np
@@ -16,10 +17,10 @@ from swarm_consensus.utilities.arrays import Array
 class MaintainedLinks:
     """The links that both ends advertise while alive, among `count` robots.
 
-    A robot that sends no frame in a tick keeps its last advertisement.
+    A robot that sends no frame in a tick keeps its last advertisement. The links of `memory` ticks are kept.
     """
 
-    def __init__(self, count: int) -> None:
+    def __init__(self, count: int, memory: int = 1) -> None:
         self.ends: Ends = np.zeros((2, 0), dtype=np.intp)  # sorted pairs i < j with a maintained link
         self.formed = 0  # links formed in this tick
         self.let_go = 0  # links pruned in this tick between live robots
@@ -28,9 +29,19 @@ class MaintainedLinks:
         self._advertised: list[frozenset[int]] = [frozenset()] * count
         self._last: tuple[Sequence[frozenset[int] | None], Sequence[bool]] = ((), ())  # advertisements and alive flags
         self._began = False
+        self._recent: deque[Ends] = deque(maxlen=memory)
+
+    @property
+    def earlier(self) -> Ends:
+        """The links of the oldest tick that is kept."""
+        return self._recent[0]
 
     def look(self, record: TickRecord) -> None:
         """Update the links from one tick."""
+        self._update(record)
+        self._recent.append(self.ends)
+
+    def _update(self, record: TickRecord) -> None:
         self.formed = self.let_go = 0
         alive = record.alive.tolist()
         if (record.held, alive) == self._last:

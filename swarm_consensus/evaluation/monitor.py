@@ -11,40 +11,40 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 import numpy as np
-import shapely
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.evaluation.access_point_graph import AccessPointGraph
 from swarm_consensus.evaluation.appointed import judges_of
 from swarm_consensus.evaluation.arrival import ArrivalRecord
 from swarm_consensus.evaluation.column import Column
+from swarm_consensus.evaluation.extensions import (
+    EvaluationExtension,
+    RadioModel,
+    evaluation_extensions,
+    extensions_shown,
+)
+from swarm_consensus.evaluation.fence import FenceWatch
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge, FormationRecord, assigns_slots
 from swarm_consensus.evaluation.frame_network import FrameNetwork
-from swarm_consensus.evaluation.judge import Judge, SiteRulesJudge, holds_territory
+from swarm_consensus.evaluation.judge import Judge, SiteRulesJudge, TouchJudge, holds_territory
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
+from swarm_consensus.evaluation.partings import LINKS_S, Partings
 from swarm_consensus.evaluation.radio_graph import RadioGraph, SightLines
 from swarm_consensus.evaluation.running import TIME_TOLERANCE, Extreme, PairBound
-from swarm_consensus.evaluation.station_contacts import StationJudge, contact_stations
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
-from swarm_consensus.evaluation.territories import TerritoryJudge
 from swarm_consensus.motion.metrics import relative_connectivity
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.limits import Kind, kind_of_label
-from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
-from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of, is_worker
 from swarm_consensus.scenario.systems import shipped_systems
-from swarm_consensus.scenario.terrain import band_of, levelled, terrain_of
-from swarm_consensus.scenario.world import Obstacle, top_of
-from swarm_consensus.simulation.physics.ground import TakeOff
+from swarm_consensus.scenario.world import Obstacle
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array, length
 
@@ -120,7 +120,7 @@ class Monitor:
         self.separation = PairBound(self.names, self._step, scenario.expect.min_separation_m, longer=False)
         self.link = PairBound(self.names, self._step, radio_range, longer=True)  # of maintained links
         self.hidden: Extreme | None = None  # first time a wall blocked a maintained link
-        self.split: Extreme | None = None  # first partition of the radio graph that no territory explains
+        self.split: Extreme | None = None  # first partition of the radio graph that no agreement explains
         self.outside: Extreme | None = None  # first time a live robot left the geofence or the altitude band
         self.steps = 0  # physics steps seen
         self.connected_steps = 0
@@ -129,10 +129,13 @@ class Monitor:
         self.path_length: Array = np.zeros(count)  # m
         self.last: Array = np.array([robot.position for robot in robots]).reshape(count, 3)
         self.status: tuple[Status | None, ...] = (None,) * count  # latest per robot
-        self._links, age = MaintainedLinks(count), round(control.max_age_s * control.rate_hz)
-        self.territories = TerritoryJudge(scenario, robots, self._links, self.add_event)
-        self.frames = FrameNetwork(self.names, age, self.add_event, self._parted)
-        self.judges = (self.territories, self.frames, *self._appoint(robots))
+        self._robots = robots
+        self._links = MaintainedLinks(count, memory=round(LINKS_S * control.rate_hz))
+        self._has_partings = False  # whether an extension judges them
+        self.partings = Partings()
+        self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self.add_event, self._parted)
+        self.judges: tuple[Judge, ...] = (self.partings, self.frames, *self._appoint(robots))
+        self._appoint_partings(evaluation_extensions(scenario))
         self._sight = SightLines([(it.polygon, it.height) for it in blocking(scenario)], scenario.radio.attenuation)
         self._graph = _radio_graph(scenario, count, self._sight)
         self._pairs = all_pairs(self._graph.living)
@@ -140,11 +143,7 @@ class Monitor:
         self._base = base_of(scenario)
         self._moves: NDArray[np.bool_] = np.array([is_worker(scenario.mission, robot.name) for robot in robots])
         self._formation = FormationJudge(scenario, robots)
-        self._robots = robots
-        self._keep_to(scenario)
-        self._terrain, self._take_off = terrain_of(scenario), TakeOff(count, scenario.altitude_m[0])
-        self._starts_high = np.ones(count, dtype=bool)  # above the ceiling of the terrain ever since its start
-        self._may_land: frozenset[int] = frozenset()
+        self._fence = FenceWatch(scenario, robots)
         self._groups = LinkedGroups(scenario, self.names) if control.starts == "anywhere" else None
         self._leaving: frozenset[int] = frozenset()
         self._late = {index for index, robot in enumerate(robots) if robot.joins}  # late joiners that are still off
@@ -153,21 +152,11 @@ class Monitor:
         self._steps_each = substeps  # physics steps in each of those paths
         self._worst = (np.inf, 0.0)  # m, separation and link since the last tick
 
-    def _keep_to(self, scenario: Scenario) -> None:
-        self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
-        self._is_box = len(scenario.bounds_m) == 2
-        flies = any(robot.model.dims == 3 for robot in self._robots)  # a rover in a wall is a contact
-        listed = [each for each in scenario.obstacles if flies or each.keep_out or not each.fly_over]
-        closed = [each.polygon_m for each in listed if each.known and math.isinf(top_of(each))]
-        self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
-        shapely.prepare([self._fence, self._closed])
-        self._low, self._high = _bounds(self._fence, scenario, self._robots)
-
     def follow_site(self, world: Scenario, version: int, obstacles: list[Obstacle]) -> None:
         """Judge by another site from now on; see `SiteObserver`."""
         self.settle()
-        self._keep_to(world)
-        self._follow_stations(replace(world, obstacles=obstacles))
+        self._fence.keep_to(world)
+        self._follow_walls(replace(world, obstacles=obstacles))
         known = set(map(type, self.judges))
         self.judges = (*self.judges, *[each for each in self._site_judges(world) if type(each) not in known])
         for judge in self.judges:
@@ -175,13 +164,14 @@ class Monitor:
                 judge.follow_site(world, version)
         self.add_event(self.steps * self._step, f"version {version} of the site is in force")
 
-    def _follow_stations(self, world: Scenario) -> None:
-        stations = contact_stations(world, self._robots)
-        judge = next((each for each in self.judges if isinstance(each, StationJudge)), None)
-        if judge is not None:
-            judge.stations = stations
-        elif any(stations):
-            self.judges = (*self.judges, StationJudge(self._robots, stations, 1.0 / world.control.rate_hz))
+    def _follow_walls(self, world: Scenario) -> None:
+        for judge in self.judges:
+            if isinstance(judge, TouchJudge):
+                judge.follow_walls(world)
+        known = set(map(type, self.judges))
+        for extension in evaluation_extensions(world):
+            found = extension.judges(world, self._robots, self.add_event)
+            self.judges += tuple(each for each in found if isinstance(each, TouchJudge) and type(each) not in known)
 
     def _site_judges(self, world: Scenario) -> list[SiteRulesJudge]:
         before = replace(world, zones=[])  # a judge that begins now has no rule from before
@@ -191,19 +181,26 @@ class Monitor:
     def _appoint(self, robots: Sequence[PlacedRobot]) -> tuple[Judge, ...]:
         return judges_of(self.scenario, robots, self.add_event)
 
+    def _appoint_partings(self, extensions: Sequence[EvaluationExtension]) -> None:
+        """Replace `partings` by the evaluator of an extension, if one has it."""
+        for extension in extensions:
+            if judge := extension.partings(self.scenario, self._robots, self._links, self.add_event):
+                judge.origin = self.partings.origin
+                self.judges = tuple(judge if each is self.partings else each for each in self.judges)
+                self.partings = judge
+                self._has_partings = True
+
     def _parted(self) -> float:
-        return self.territories.parted
+        return self.partings.parted
 
     def record(self, record: TickRecord) -> None:
         """Queue one tick. A change in which robots are alive, leave or may land ends the batch, as does carrying."""
         if record.carried or record.leaving != self._leaving:
             self.settle()
             self._leaving, self.last = record.leaving, record.truth.position
-        if record.may_land != self._may_land:
+        if record.may_land != self._fence.may_land:
             self.settle()
-            for robot in self._may_land - record.may_land:
-                self._take_off.begin(robot)
-            self._may_land = record.may_land
+            self._fence.permit_landing(record.may_land)
         if record.tick == 0 and self.scenario.sortie is not None:
             self.last = record.truth.position
         if record.alive is not self.alive and not np.array_equal(record.alive, self.alive):
@@ -241,6 +238,8 @@ class Monitor:
             if isinstance(each, TickRecord):
                 self._note_lost(each)
                 self._links.look(each)
+                if not self._has_partings and (shown := extensions_shown(each.status)):
+                    self._appoint_partings(evaluation_extensions(self.scenario, also=shown))
                 records.append(each)
                 held.append((self._links.ends, self._links.formed, self._links.let_go))
                 for judge in self.judges:
@@ -255,8 +254,8 @@ class Monitor:
         if records:
             self._measure(records, held, sent)
         worst = self._check_steps(paths, holding) if paths else iter(())
-        if self.split is None or self.split.time >= self.territories.since:
-            self.split = self.territories.split
+        if self.split is None or self.split.time >= self.partings.since:
+            self.split = self.partings.split
         for each in queued:
             if isinstance(each, TickRecord):
                 self.series.separation.append(self._worst[0])
@@ -433,26 +432,9 @@ class Monitor:
     def _check_fence(self, path: Array) -> None:
         if self.outside is not None:
             return
-        above = levelled(self._terrain, path)
-        within = (above >= self._low) & (path <= self._high)
-        within[..., 2] |= self._take_off.rising(above[..., 2])
-        for robot in self._may_land:
-            within[:, robot, 2] = path[:, robot, 2] <= self._high[robot, 2]
-        if self._terrain is not None:
-            is_high = above[..., 2] > self._terrain.ceiling
-            starts_high = np.logical_and.accumulate(is_high) & self._starts_high
-            self._starts_high = starts_high[-1]
-            within[..., 2] &= starts_high | ~is_high
-        if self._is_box and within.all() and self._closed.is_empty:
-            return
-        out = self.alive & ~within.all(axis=-1)
-        if not self._is_box:
-            out |= self.alive & ~shapely.intersects_xy(self._fence, path[..., 0], path[..., 1])
-        if not self._closed.is_empty:
-            out |= self.alive & shapely.intersects_xy(self._closed, path[..., 0], path[..., 1])
-        if out.any():
-            step = int(out.any(axis=1).argmax())
-            names = tuple(self.names[i] for i in np.flatnonzero(out[step]))
+        if found := self._fence.first_outside(path, self.alive):
+            step, robots = found
+            names = tuple(self.names[robot] for robot in robots)
             self.outside = Extreme(float(len(names)), self._at(step), names)
 
     def _refuse(self, path: Array) -> None:
@@ -471,7 +453,7 @@ class Monitor:
             self.add_event(record.time, f"{self.names[index]} {what}")
             self._lost_by[index] = ()
             if record.alive[index]:
-                self._take_off.begin(index)
+                self._fence.take_off(index)
 
     def _note_lost(self, record: TickRecord) -> None:
         """Record an event when a robot is first marked as lost by any other, and whether it is in fact alive."""
@@ -487,9 +469,9 @@ class Monitor:
                     self.add_event(record.time, what)
 
 
-def _radio_graph(scenario: Scenario, count: int, sight: SightLines) -> RadioGraph | AccessPointGraph:
-    wired = access_points_of(scenario)
-    return RadioGraph(count, scenario.radio.range_m, sight) if wired is None else AccessPointGraph(count, wired)
+def _radio_graph(scenario: Scenario, count: int, sight: SightLines) -> RadioModel:
+    indirect = [extension.radio_graph(scenario, count) for extension in evaluation_extensions(scenario)]
+    return next(filter(None, indirect), None) or RadioGraph(count, scenario.radio.range_m, sight)
 
 
 def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, NDArray[np.bool_]]:
@@ -498,17 +480,6 @@ def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, ND
     goals = [robot.position if robot.name == mission.base else goal_of(mission, robot) for robot in robots]
     known = np.array([np.zeros(2) if goal is None else goal[:2] for goal in goals]).reshape(-1, 2)
     return known, np.array([goal is None for goal in goals], dtype=bool)
-
-
-def _bounds(fence: shapely.Polygon, scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, Array]:
-    """Return each robot's lower and upper bounds, (n, 3) m: the geofence's box and, if it flies, the altitude band."""
-    west, south, east, north = shapely.bounds(fence)
-    floor, ceiling = scenario.altitude_m[0], band_of(scenario)[1]  # the floor is measured from the ground
-    flies = np.array([robot.model.dims == 3 for robot in robots], dtype=bool)
-    low, high = np.full((len(robots), 3), -np.inf), np.full((len(robots), 3), np.inf)
-    low[:, :2], high[:, :2] = (west, south), (east, north)
-    low[flies, 2], high[flies, 2] = floor, ceiling
-    return low, high
 
 
 def _estimates(records: Sequence[TickRecord]) -> Array:

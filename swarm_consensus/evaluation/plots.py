@@ -10,14 +10,14 @@ import numpy as np
 
 from swarm_consensus.evaluation.drawing import NARROW, bars, label_points, time_axes, tooltip
 from swarm_consensus.evaluation.drawn_links import backbone, link_lengths_at
+from swarm_consensus.evaluation.extensions import marks_of
 from swarm_consensus.evaluation.fleet import site_paths
-from swarm_consensus.evaluation.zone_marks import zone_marks
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.ground import terrain_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import distances
-from swarm_consensus.scenario.terrain import terrain_of
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
@@ -101,7 +101,7 @@ def zones(axes: Axes, scenario: Scenario, room: int) -> list[tuple[str, list[flo
 
     The picture has `room` for so many names, or for a third as many with their rules. A tooltip always has both.
     """
-    marks, kinds = zone_marks(scenario), set()
+    marks, kinds = marks_of(scenario), set()
     for mark in marks:
         looks: dict[str, Any] = {"fc": f"{mark.colour}26", "ec": mark.colour, "lw": 2.0 if mark.kind == "door" else 0.7}
         text = tooltip(f"{mark.name}: {mark.rules or 'no rules'}")

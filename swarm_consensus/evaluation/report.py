@@ -29,10 +29,10 @@ from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.verdict import Verdict, from_json
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import stop_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.whole_file import replacing

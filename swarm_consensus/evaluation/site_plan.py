@@ -17,8 +17,8 @@ from swarm_consensus.evaluation.drawing import figure_of, label_points
 from swarm_consensus.motion.planning.free_space import free_space, walls_of
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.access_points import access_points_of, are_covered
 from swarm_consensus.scenario.checks.paths import half_width
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import Unread, sure
 from swarm_consensus.scenario.world import is_temporary, top_of

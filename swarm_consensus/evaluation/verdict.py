@@ -16,10 +16,9 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.arrival import ArrivalRecord
 from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.breaches import Breach
-from swarm_consensus.evaluation.judge import Expectation, at_most
+from swarm_consensus.evaluation.judge import Expectation, TouchJudge, at_most
 from swarm_consensus.evaluation.monitor import Event, Monitor
 from swarm_consensus.evaluation.running import ROUND_OFF, Extreme, PairBound
-from swarm_consensus.evaluation.station_contacts import StationJudge
 from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
@@ -207,9 +206,11 @@ def judge(
     if not all(each.held or each.open for each in found):
         last = zip(monitor.names, monitor.status, strict=True)
         stopped = [f"{name} ({status.text})" for name, status in last if status and status.is_stopped]
-        listed = f"stopped at the end: {', '.join(stopped[:3])}" + f" and {len(stopped) - 3} more" * (len(stopped) > 3)
         causes = [f"the first assumption that broke is {breach}" for breach in breaches[:1]]
-        notes = (*causes, *notes, *[listed] * bool(stopped and complete))
+        notes = (*causes, *notes)
+        if stopped and complete:
+            more = f" and {len(stopped) - 3} more" if len(stopped) > 3 else ""
+            notes = (*notes, f"stopped at the end: {', '.join(stopped[:3])}{more}")
     return Verdict(
         scenario=scenario.name,
         seed=seed,
@@ -224,8 +225,8 @@ def judge(
 
 def collisions(monitor: Monitor, contacts: Sequence[Contact]) -> Sequence[Contact]:
     """Return the contacts without the touches at stations that the world file asks for. Call `Monitor.settle` first."""
-    stations = next((each for each in monitor.judges if isinstance(each, StationJudge)), None)
-    return contacts if stations is None else [each for each in contacts if not stations.is_intended(each)]
+    judges = [each for each in monitor.judges if isinstance(each, TouchJudge)]
+    return [contact for contact in contacts if not any(each.is_intended(contact) for each in judges)]
 
 
 def _yes(name: str, wanted: bool, found: bool, detail: str) -> Expectation:
@@ -239,8 +240,8 @@ def _inside(outside: Extreme | None, *, may_leave: bool) -> Expectation:
 
 def _connected(wanted: bool, monitor: Monitor) -> Expectation:
     """Evaluate connectivity by range and line of sight, which robots control, and note partitions by packet loss."""
-    late = monitor.territories.late
-    kept = "by range and sight" + ", except by agreement" * (monitor.territories.parted >= 0)
+    late = monitor.partings.late
+    kept = "by range and sight, except by agreement" if monitor.partings.parted >= 0 else "by range and sight"
     where = [*filter(None, (_when(monitor.split, "cut off: "), late))] or [kept]
     if monitor.frames.first:
         where.append(f"but packet loss partitioned the network, first at {monitor.frames.first}")

@@ -6,10 +6,9 @@ import math
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.arrivals import visit_notes
-from swarm_consensus.scenario.checks.places import station_notes
 from swarm_consensus.scenario.checks.site import unmapped_notes
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
 from swarm_consensus.scenario.losses import losses
-from swarm_consensus.scenario.stacking import stacking_notes
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.scenario.world import stop_of
 
@@ -33,11 +32,11 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
             what = "robots that are cut off for that long are marked as lost, so connectivity is not guaranteed"
             notes.append(f"{path} lasts longer than control.lost_after_s: {what}")
     notes.append(weakness(scenario))
-    notes += stacking_notes(scenario)
+    notes += row_findings(CheckRow.STACKING_NOTES, scenario)
     notes += losses(scenario)
     notes += unmapped_notes(scenario)
     notes += visit_notes(scenario)
-    notes += station_notes(scenario)
+    notes += row_findings(CheckRow.STATION_NOTES, scenario)
     for system in systems_of(scenario):
         notes += system.notes(scenario)
     return tuple(filter(None, notes))

@@ -7,9 +7,9 @@ from collections import deque
 from statistics import fmean, linear_regression
 from typing import Final
 
-from swarm_consensus.flight.drag import DragEstimator
 from swarm_consensus.flight.flight_times import FlightTimes, with_allowance
 from swarm_consensus.utilities.arrays import Array, Vector
+from swarm_consensus.vehicles.drag import DragEstimator
 
 TAKEOFF_MARGIN: Final = 0.1  # least state of charge above the reserve that a take-off requires
 _BATTERY_CHANGE_S: Final = 90.0  # for which another drone is expected to be switched off

@@ -10,16 +10,18 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.network.airtime import SharedMedium, Wifi
 from swarm_consensus.network.stagger import phase
 from swarm_consensus.network.walls import Attenuation, Wall, cut_by_walls
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.network.access_points import AccessPoints
 
 REORDER_PERIODS = 3.0  # maximum extra delay of a reordered frame, in periods
 _ROUNDED = 1e-6  # periods; rounding tolerance of an arrival time

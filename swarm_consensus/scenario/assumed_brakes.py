@@ -13,7 +13,6 @@ from typing import Final
 
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.presets import CAUTIOUS, presets
-from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest
@@ -31,6 +30,8 @@ def harmless_speed(model: VehicleModel) -> float:
     lack = 1.0 / WEAKEST_BRAKING[model.kind] - 1.0 / model.braking
     margin = min(model.creep_reach, model.tracking)
     if model.footprint is not None:  # in a passage, no tracking error bound surrounds it
+        from swarm_consensus.safety.rules.rovers.body.shape import BodyShape  # noqa: PLC0415 - most bodies are round
+
         margin = min(margin, BodyShape(model).margin)
     difference = replace(model, lag=lag - model.lag, braking=1.0 / lack)
     return max(math.floor(speed_of_rest(difference, margin) / _SLOWEST), 1) * _SLOWEST

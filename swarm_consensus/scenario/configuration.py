@@ -9,22 +9,19 @@ from dataclasses import replace
 import numpy as np
 
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
-from swarm_consensus.motion.planning.passage import passages_of
 from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.admission.notices import Addition, roster_digest
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.plugins.system import System
-from swarm_consensus.rovers.destination import Destination
-from swarm_consensus.safety.clearances import uses_passages
-from swarm_consensus.safety.config import Peer, PeopleModel
+from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.obstacles import Prism, fence_corners
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
-from swarm_consensus.scenario.dead_spots import teammates_of
+from swarm_consensus.scenario.extensions import extensions_of
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.graphs import schedule_of
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import (
     PlacedRobot,
@@ -35,12 +32,8 @@ from swarm_consensus.scenario.placement import (
     unlocated,
     with_computers,
 )
-from swarm_consensus.scenario.places import corridor_of, destination_of
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
-from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.scenario.terrain import band_of, terrain_of
-from swarm_consensus.scenario.zones import zones_of
 from swarm_consensus.utilities.arrays import Array
 
 
@@ -54,7 +47,7 @@ def agent_configs(
     With `rejoin`, robots restart anywhere and have no initial links. Without `equipped`, no system's code is loaded,
     which suits callers that need only positions and sizes.
     """
-    control, people = scenario.control, scenario.people
+    control = scenario.control
     anywhere = control.starts == "anywhere"
     if anywhere:  # the starts are the simulation's ground truth, which no task or system may pass on
         robots = [unlocated(robot) for robot in robots]
@@ -68,13 +61,13 @@ def agent_configs(
     walls = tuple(solids(scenario, known_only=True))
     for wall in walls:
         wall.polygon.flags.writeable = False  # systems can read it
-    fence, stacked = fence_corners(scenario.bounds_m), is_stacked(scenario)
+    fence = fence_corners(scenario.bounds_m)
     trust, fingerprint = trust_of(scenario), fingerprint_of(scenario, robots)
-    terrain, band = terrain_of(scenario), band_of(scenario)
+    band = band_of(scenario)
     systems = systems_of(scenario) if equipped else ()
-    teammates, graph = teammates_of(scenario), schedule_of(scenario)
+    graph = schedule_of(scenario)
     timeout = max(round(scenario.external.timeout_s * control.rate_hz), 1)
-    configs = tuple(
+    configs: Sequence[AgentConfig] = tuple(
         AgentConfig(
             index=index,
             roster=roster,
@@ -90,8 +83,6 @@ def agent_configs(
             battery_reserve=None if scenario.docks else control.battery_reserve,
             land_after=round(control.land_after_s * control.rate_hz),
             drift=control.drift_m_s,
-            apart=control.apart_s,
-            stacked=stacked,
             redundancy=control.redundancy,
             start=np.array(robot.position) if placed else None,
             heading=robot.heading or None if placed else None,  # 0 is the default, and means any heading
@@ -99,24 +90,18 @@ def agent_configs(
             obstacles=obstacles,
             fence=fence,
             altitude=band,
-            terrain=terrain,
             task=_own_task(scenario, robot, members),
             trust=trust,
             blocking=tuple(blocking(scenario, known_only=True)),
             walls_block=scenario.radio.walls == "block",
             wall_ranges=wall_ranges(scenario.radio.attenuation),
             walls=walls,
-            people=None if people is None else PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),
             systems=_equipment(scenario, systems, robot, robots),
             anywhere=anywhere,
             fingerprint=fingerprint,
             begins=anywhere and not rejoin,
             parking=tuple(Prism(_points(corners), math.inf) for corners in scenario.parking_m),
-            places=_destinations(scenario, robot),
-            corridors=tuple(filter(None, [corridor_of(place, robot.model) for place in scenario.places])),
-            zones=zones_of(scenario, robot.speed, robot.model.dims == 3),
-            teammates=teammates,
             takeover=timeout if is_listed(robot.name, scenario.external.takeover) else 0,
             graph=graph,
             assist=scenario.mission.assist,
@@ -125,12 +110,18 @@ def agent_configs(
         )
         for index, robot in enumerate(members)
     )
-    founders = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added) + len(computers)
-    if teammates is not None:
-        configs = _with_passages(configs, founders, teammates)
+    for extension in extensions_of(scenario):
+        configs = extension.configured(scenario, members, configs)
+    founders = count_founders(scenario, members)
     if founders != len(members):
         configs = _with_additions(scenario, configs, founders)
     return tuple([config for config in configs if is_whole or not config.is_computer])
+
+
+def count_founders(scenario: Scenario, members: Sequence[PlacedRobot]) -> int:
+    """Return how many robots and computers are in the fleet from its start. They come first in the roster."""
+    robots = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added)
+    return robots + sum(member.is_computer for member in members)
 
 
 def _equipment(
@@ -139,13 +130,6 @@ def _equipment(
     """A computer runs only the systems that may have a state machine in the log."""
     running = [each for each in systems if not robot.is_computer or each.uses_log()]
     return tuple(filter(None, [system.equipment(scenario, robot, robots) for system in running]))
-
-
-def _with_passages(configs: Sequence[AgentConfig], founders: int, model: TeammateModel) -> tuple[AgentConfig, ...]:
-    """Tell all robots where the rectangles among the founders pass narrow places."""
-    kinds = {config.vehicle: config for config in configs[:founders]}.values()
-    bands = tuple([band for config in kinds if uses_passages(config) for band in passages_of(config).bands])
-    return tuple([replace(config, teammates=replace(model, passages=bands)) for config in configs])
 
 
 def _with_additions(scenario: Scenario, configs: Sequence[AgentConfig], founders: int) -> tuple[AgentConfig, ...]:
@@ -172,10 +156,6 @@ def _with_additions(scenario: Scenario, configs: Sequence[AgentConfig], founders
 def slots_of(places: Sequence[Point]) -> Array:
     """Return the slots of a formation, (s, 3) m. A slot without an altitude is level with the centre."""
     return np.array([[*place, 0.0][:3] for place in places]).reshape(-1, 3)
-
-
-def _destinations(scenario: Scenario, robot: PlacedRobot) -> dict[str, Destination]:
-    return {e.name: destination_of(e, robot.model, place_for(robot, e.at_m)) for e in scenario.places}
 
 
 def _points(places: Sequence[Sequence[float]]) -> Array:

@@ -6,12 +6,10 @@ import math
 from dataclasses import replace
 from functools import lru_cache
 
-import numpy as np
 from msgspec.structs import asdict
 
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.vehicle import LEASH, ScannerModel, VehicleModel
 from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Sensors, Vehicle
 from swarm_consensus.scenario.partly import Unread
@@ -36,6 +34,7 @@ FIELDS = {  # world-file key: attribute of the model
 _ERROR_PER_M = {"rover": (2.0 / 7.0, 0.15), "multirotor": (0.0, 0.08)}
 CALM = 4.0  # m/s, the wind in which the multirotors of the presets have flown
 _ERROR_IN_WIND = 0.4  # m per m/s beyond that
+LEAST_SILENCE = 0.3  # s, the shortest command timeout that the MAVLink driver accepts
 RECTANGLE_ERROR = 0.05  # m, default position error of a rectangle: in a passage, no tracking error bound covers it
 
 
@@ -99,12 +98,14 @@ def _scanner(scanner: Scanner) -> ScannerModel:
     return replace(model, field_of_view=min(model.field_of_view, math.tau), timeout=timeout)
 
 
-def blank_scan(scanner: ScannerModel) -> Scan:
-    """Return a scan that has the beams of a scanner, and no pose or ranges."""
-    view = scanner.field_of_view
-    is_cloud = scanner.cloud_heights is not None  # its beams are the centres of equal sectors
-    step = view / (scanner.beams if view >= math.tau or is_cloud else scanner.beams - 1)
-    return Scan(0, 0.0, np.zeros(scanner.beams), angle_min=0.5 * (step * is_cloud - view), angle_increment=step)
+def lands(model: VehicleModel) -> bool:
+    """Return whether a vehicle has an autopilot, which lands it where it is after a failure."""
+    return model.dims == 3 and model.trails
+
+
+def has_autopilot(model: VehicleModel) -> bool:
+    """Return whether a simulated sortie flies this vehicle through the MAVLink driver."""
+    return model.dims == 3 and model.trails and model.silence >= LEAST_SILENCE
 
 
 def models_of(scenario: Scenario) -> list[VehicleModel]:

@@ -18,10 +18,10 @@ from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Robot, Scenario, Sensors
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import computer_names, connections_of, is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_temporary, roof_of, top_of
 from swarm_consensus.utilities.arrays import Array
 

@@ -15,9 +15,9 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Status, TickInput, TickOutput
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import PlacedRobot, with_computers
+from swarm_consensus.simulation.radio import wired_radio
 from swarm_consensus.simulation.script import ScriptedAction, script_of
 from swarm_consensus.utilities.arrays import Array
 
@@ -101,7 +101,7 @@ class SimulatedComputers:
 
 def _wired_point(scenario: Scenario) -> Array:
     """Return the position of an access point that no wall encloses, (3,) m."""
-    access_points = access_points_of(scenario)
+    access_points = wired_radio(scenario)
     if access_points is None:
         return np.zeros(3)
     point: Array = access_points.positions[access_points.cover(access_points.positions).argmax()]

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from swarm_consensus.network.airtime import Wifi
 from swarm_consensus.network.channel import ChannelModel, Outage
 from swarm_consensus.scenario import Fault, Partition, Scenario
-from swarm_consensus.scenario.dead_spots import access_points_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import computer_names, group_of
 from swarm_consensus.scenario.world import stop_of
+
+if TYPE_CHECKING:
+    from swarm_consensus.network.access_points import AccessPoints
 
 
 def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: int = 0) -> ChannelModel:
@@ -35,8 +38,17 @@ def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: i
         partitions=tuple(outages),
         wifi=wifi_of(scenario),
         attenuation=radio.attenuation,
-        access_points=access_points_of(scenario),
+        access_points=wired_radio(scenario),
     )
+
+
+def wired_radio(scenario: Scenario) -> AccessPoints | None:
+    """Return the access points through which all frames pass; None if they pass directly."""
+    if not scenario.radio.access_points_m:
+        return None
+    from swarm_consensus.scenario.access_points import access_points_of  # noqa: PLC0415 - most worlds have none
+
+    return access_points_of(scenario)
 
 
 def wifi_of(scenario: Scenario) -> Wifi | None:

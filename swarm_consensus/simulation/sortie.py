@@ -9,9 +9,9 @@ import numpy as np
 
 from swarm_consensus.robot.messages import LifeState, Odometry, TickInput, TickOutput, VehicleState
 from swarm_consensus.scenario import Scenario, SortieFault
-from swarm_consensus.scenario.checks.sortie import has_autopilot
+from swarm_consensus.scenario.ground import levelled, takeoff_height, terrain_of
+from swarm_consensus.scenario.models import has_autopilot
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import levelled, takeoff_height, terrain_of
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.simulation.autopilots.endpoint import MavlinkEndpoint
 from swarm_consensus.simulation.autopilots.estimator import ZERO

@@ -11,7 +11,7 @@ from experiments.rectangles import BLIND
 
 from swarm_consensus import Simulation
 from swarm_consensus.evaluation.breaches import Breach, BreachLog
-from swarm_consensus.evaluation.vehicle_assumptions import VehicleAssumptions
+from swarm_consensus.rovers.judges.assumptions import VehicleAssumptions
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.physics.world import Truth

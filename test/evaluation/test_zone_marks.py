@@ -13,7 +13,7 @@ from support.zoned_world import HOSTILE, zoned_world
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.ground_map import ground_of
-from swarm_consensus.evaluation.zone_marks import zone_marks
+from swarm_consensus.rovers.judges.zone_marks import zone_marks
 from swarm_consensus.scenario import ZoneSpec
 from swarm_consensus.scenario.reading.loading import parse
 

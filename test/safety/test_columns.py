@@ -12,8 +12,8 @@ from small_world import small_world
 import swarm_consensus as sc
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.weaker import weaker
+from swarm_consensus.flight.checks.stacking import is_stacked
 from swarm_consensus.run.experiment import parse_values
-from swarm_consensus.scenario.stacking import is_stacked
 
 SKY = {"altitude_m": [1.5, 12], "radio": {"range_m": 60}}
 CONTROL = {"margin_m": 0.4, "redundancy": 0, "max_age_s": 1.0, "lost_after_s": 5.0}

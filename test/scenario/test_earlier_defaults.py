@@ -8,11 +8,11 @@ import pytest
 from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.flight.checks.stacking import is_stacked
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import folder_version, load
 from swarm_consensus.scenario.reading.loading import dump, dump_for_run, parse
-from swarm_consensus.scenario.stacking import is_stacked
 from swarm_consensus.systems.jobs.configuration import job_config_of
 from swarm_consensus.systems.site_updates.content import pack_site, read_site, site_of
 

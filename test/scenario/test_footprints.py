@@ -15,7 +15,7 @@ import shapely
 from experiments.rectangles import AMR, BLIND, LENGTH, WIDTH, NarrowSite
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.ground_station.preflight.meter import ScanMeter
+from swarm_consensus.ground_station.preflight.scan_meter import ScanMeter
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.gazebo.sdf import chassis_of
 from swarm_consensus.safety.rules.scans.scan import Scan

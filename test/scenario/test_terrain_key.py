@@ -14,14 +14,14 @@ from hills import ORIGIN, grid, hilly_world
 from swarm_consensus import Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
+from swarm_consensus.flight.checks.terrain import guess_problems
 from swarm_consensus.run.experiment import parse_values
-from swarm_consensus.scenario.checks.terrain import guess_problems
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.ground import band_of, terrain_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading import terrain_file
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.terrain import band_of, terrain_of
 from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.utilities.geodesy import GeoPlace, from_origin
 

@@ -9,9 +9,9 @@ from small_world import small_world
 import swarm_consensus as sc
 from swarm_consensus.evaluation.ground_map import ground_of
 from swarm_consensus.scenario.fingerprint import fingerprint_of
+from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.placement import placed_roster, prisms, solids
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.systems.site_updates.content import pack_site, read_site, site_of
 
 HOUSE = {"polygon_m": [[-1, -1], [1, -1], [1, 1], [-1, 1]]}

@@ -16,7 +16,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.controller import ControllerAction
 from swarm_consensus.robot.messages import ControllerReport, ExternalInput, VelocityCommand
 from swarm_consensus.robot.tracking.following import heading_of
-from swarm_consensus.vehicles.nav2.results import result_of
+from swarm_consensus.rovers.nav2.results import result_of
 
 SUCCEEDED = None  # otherwise an outcome is an error code
 _PROGRESS_M, _PROGRESS_S = 0.5, 10.0

@@ -13,7 +13,7 @@ from swarm_consensus.ground_station.fleet.folders import make
 from swarm_consensus.ground_station.fleet.starter import Starting
 from swarm_consensus.ground_station.preflight.checks import CHECKS
 from swarm_consensus.ground_station.preflight.readiness import Nav2Stats, Readiness
-from swarm_consensus.vehicles.nav2.parameters import is_read, parameter_problems
+from swarm_consensus.rovers.nav2.parameters import is_read, parameter_problems
 
 # From nav2_params.yaml of nav2_bringup 1.3.13
 CONTROLLER = {

@@ -13,10 +13,10 @@ from experiments.rectangles import AMR, BLIND, END_LIDARS, FRONT, NarrowSite, dr
 from site_updates import settle
 
 from swarm_consensus import Simulation
+from swarm_consensus.rovers.checks.places import station_notes
 from swarm_consensus.rovers.docking import _course_error
 from swarm_consensus.safety.clearances import uses_passages
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.scenario.checks.places import station_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import place

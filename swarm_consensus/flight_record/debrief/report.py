@@ -22,12 +22,12 @@ from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.judge import Expectation, Judge, SiteRulesJudge, Tell
+from swarm_consensus.evaluation.landings import SortieJudge
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.recorder import MarkerRecord, Recorder
 from swarm_consensus.evaluation.recovery import finish, reporting_full_disk
 from swarm_consensus.evaluation.report import LAST_SITE, without_script, write_report
 from swarm_consensus.evaluation.series import series_of
-from swarm_consensus.evaluation.sorties import SortieJudge
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.flight_record.debrief.pictures import pictures_of_surveys
 from swarm_consensus.flight_record.debrief.sorties import AIRBORNE, RecordedSortie
@@ -301,7 +301,7 @@ class _Debrief:
         )
         expect = Expect(**{key: getattr(scenario.expect, key) for key in keys})
         self._monitor = EstimateMonitor(structs.replace(without_script(scenario), expect=expect), robots)
-        self._monitor.territories.origin = sortie.first
+        self._monitor.partings.origin = sortie.first
         self._timeline = Timeline(sortie, robots)
         self._scenario = scenario
         self._version = 0  # of the site; 0 for that of the world file

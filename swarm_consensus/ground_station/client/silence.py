@@ -7,8 +7,9 @@ import math
 
 from swarm_consensus.ground_station.client.standstill import WAIT_S
 from swarm_consensus.robot.messages import Status
+from swarm_consensus.rovers.site.teammates import teammates_of
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, teammates_of
+from swarm_consensus.scenario.access_points import access_points_of, are_covered
 from swarm_consensus.scenario.roster import computer_names
 from swarm_consensus.systems.tasks.public import TaskStatus
 

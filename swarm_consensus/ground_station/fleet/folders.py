@@ -10,6 +10,7 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.flight.checks.terrain import guess_problems
 from swarm_consensus.ground_station.fleet.administrator import text_with_administrator, with_administrator
 from swarm_consensus.ground_station.fleet.modules import (
     own_modules,
@@ -33,7 +34,6 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.assumed_brakes import limit_warnings
 from swarm_consensus.scenario.checks.emulation import emulation_warnings
 from swarm_consensus.scenario.checks.fleet import deployment_warnings
-from swarm_consensus.scenario.checks.terrain import guess_problems
 from swarm_consensus.scenario.fingerprint import takes_updates
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
@@ -46,7 +46,7 @@ from swarm_consensus.scenario.roster import computer_names, robot_names
 from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import MANIFEST, look_in
-from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
+from swarm_consensus.vehicles.navigation import NAV2, check_navigation
 
 __all__ = ["GROUND", "KEYS", "WORLD", "make"]
 _NO_DISPATCHER = (

@@ -12,8 +12,8 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.ground_station.console.actions import Action, ActionRequest
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.placement import separation, start_gap
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.script import SentNotice

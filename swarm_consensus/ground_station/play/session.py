@@ -19,8 +19,9 @@ from swarm_consensus.ground_station.console.station import ConsoleStation
 from swarm_consensus.ground_station.play.interventions import GROUP, Interventions
 from swarm_consensus.ground_station.play.radio import transmit
 from swarm_consensus.ground_station.preflight.checks import CHECKS
-from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter, ScanMeter
+from swarm_consensus.ground_station.preflight.meter import WINDOW_S, OdometryMeter
 from swarm_consensus.ground_station.preflight.readiness import Readiness
+from swarm_consensus.ground_station.preflight.scan_meter import ScanMeter
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import TickInput, TickOutput
 from swarm_consensus.run.experiment import make_engine, resolve

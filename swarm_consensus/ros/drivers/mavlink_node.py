@@ -33,8 +33,8 @@ from swarm_consensus.ros.qos import TEXTS
 from swarm_consensus.ros.reach import ON_BOARD
 from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.obstacles import fence_corners
+from swarm_consensus.scenario.ground import band_of, takeoff_height, terrain_of
 from swarm_consensus.scenario.roster import is_listed
-from swarm_consensus.scenario.terrain import band_of, takeoff_height, terrain_of
 from swarm_consensus.scenario.world import Scenario, top_of
 from swarm_consensus.utilities.cdr import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mavlink.backup import add_to_backup, read_backup

@@ -15,7 +15,7 @@ from rclpy.node import Node
 from unique_identifier_msgs.msg import UUID
 
 from swarm_consensus.ros.polled_service import PolledService
-from swarm_consensus.vehicles.nav2.results import REJECTED
+from swarm_consensus.rovers.nav2.results import REJECTED
 
 
 class ActionChannel:

@@ -9,8 +9,8 @@ from typing import Any
 from geometry_msgs.msg import PoseStamped
 
 from swarm_consensus.rovers.destination import Destination
+from swarm_consensus.rovers.nav2.parameters import PLUGINS, Nav2Parameters, first_plugin
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.vehicles.nav2.parameters import PLUGINS, Nav2Parameters, first_plugin
 
 SPACING = 0.05  # m between poses, as from Nav2's planners; MPPI's critics count in poses
 

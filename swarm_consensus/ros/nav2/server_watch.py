@@ -13,7 +13,7 @@ from rclpy.node import Node
 from rclpy.parameter import parameter_value_to_python
 
 from swarm_consensus.ros.polled_service import PolledService
-from swarm_consensus.vehicles.nav2.parameters import is_read
+from swarm_consensus.rovers.nav2.parameters import is_read
 
 SILENCE_S = 2.0  # without an answer, after which the server counts as gone
 _READ_S = 10.0  # between two readings of the parameters

@@ -33,8 +33,8 @@ from swarm_consensus.ros.robot.frames import RobotFrames
 from swarm_consensus.ros.robot.velocity_input import TOPIC, VelocityInput, other_publishers
 from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.ticks import tick_nanoseconds
-from swarm_consensus.vehicles.nav2.parameters import CONTROLLER, DOCKING, parameter_problems
-from swarm_consensus.vehicles.nav2.results import ACTIONS, NOT_IN_DATABASE, result_of
+from swarm_consensus.rovers.nav2.parameters import CONTROLLER, DOCKING, parameter_problems
+from swarm_consensus.rovers.nav2.results import ACTIONS, NOT_IN_DATABASE, result_of
 
 LOOK_S = 0.5  # between two checks of the servers
 _TYPES = {

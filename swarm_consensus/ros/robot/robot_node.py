@@ -148,12 +148,12 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.emulation import emulation_warnings
-from swarm_consensus.scenario.checks.sortie import has_autopilot
 from swarm_consensus.scenario.limits import read_text
+from swarm_consensus.scenario.models import has_autopilot
 from swarm_consensus.scenario.reading.find import version_of_world
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.reading.migration import is_migrated
-from swarm_consensus.vehicles.nav2.option import NAV2
+from swarm_consensus.vehicles.navigation import NAV2
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

@@ -36,7 +36,7 @@ from swarm_consensus.scenario.identities import open_secrets, secrets_from, trus
 from swarm_consensus.scenario.placement import place, placed_roster
 from swarm_consensus.scenario.reading.find import folder_version, load
 from swarm_consensus.scenario.reading.key_sources import FolderKeys, default_seal
-from swarm_consensus.vehicles.nav2.option import NAV2, check_navigation
+from swarm_consensus.vehicles.navigation import NAV2, check_navigation
 
 if TYPE_CHECKING:
     from swarm_consensus.network.emulation import RadioEmulator

@@ -12,8 +12,8 @@ from rclpy.node import Node
 from rclpy.qos import qos_profile_sensor_data
 from sensor_msgs.msg import LaserScan, PointCloud2
 
-from swarm_consensus.ground_station.preflight.meter import ScanMeter
 from swarm_consensus.ground_station.preflight.readiness import ScanStats
+from swarm_consensus.ground_station.preflight.scan_meter import ScanMeter
 from swarm_consensus.robot.messages import Odometry
 from swarm_consensus.ros.conversions import deserialised
 from swarm_consensus.ros.robot.frames import RobotFrames

@@ -11,8 +11,8 @@ import numpy as np
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.robot.messages import ExternalInput, Goal, VelocityCommand
+from swarm_consensus.run.api.external import control_of
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.systems.external.public import ExternalControl
 
 _VELOCITY = "x, y and optionally z in m/s"
 _COMMAND = "forward, left and up in m/s and the yaw rate in rad/s"
@@ -52,7 +52,7 @@ def external_inputs(commands: Any, plans: Any, goals: Any, loop: TickLoop) -> di
         command = None if move is None else VelocityCommand(np.array(move[:3]), move[3])
         cancel = robot in places and goal is None
         inputs[robot] = ExternalInput(command=command, path=paths.get(robot), goal=goal, cancel=cancel)
-    if off := [names[robot] for robot in inputs if agents[robot].part(ExternalControl) is None]:
+    if off := [names[robot] for robot in inputs if control_of(agents[robot]) is None]:
         repair = "set mission.behaviour to external, or list the robots in external.robots or external.takeover"
         raise InputError([f"commands, plans and goals are off for {', '.join(off)}: {repair}"])
     return inputs
@@ -63,7 +63,7 @@ def refused_goals(external: Mapping[int, ExternalInput], loop: TickLoop) -> list
     problems = []
     for robot, given in external.items():
         agent = loop.agents[robot]
-        control = agent.part(ExternalControl)
+        control = control_of(agent)
         if given.goal is not None and control is not None:
             reason = control.refusal(given.goal) if loop.engine.alive[robot] else "the robot has no power"
             problems += [f"goals[{agent.names[robot]!r}] is refused: {reason}"] if reason else []

@@ -5,16 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from copy import copy
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.robot.messages import STOP, Status, TickOutput
 from swarm_consensus.robot.tracking.following import heading_of
+from swarm_consensus.run.api.external import control_of
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.safety.rules.scans.scan import Scan
-from swarm_consensus.systems.external.public import ExternalControl, GoalProgress
 from swarm_consensus.utilities.arrays import Array
+
+if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.scans.scan import Scan
+    from swarm_consensus.systems.external.public import GoalProgress
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -63,7 +67,7 @@ def state_of(loop: TickLoop, outputs: Sequence[TickOutput | None]) -> SwarmState
     """Return the state between two ticks, given the robots' outputs of the last one."""
     engine, truth = loop.engine, loop.engine.world.truth()
     commands = [STOP if each is None else each.command for each in outputs]
-    controls = [agent.part(ExternalControl) for agent in loop.agents]
+    controls = [control_of(agent) for agent in loop.agents]
     return SwarmState(
         time=engine.time,
         names=tuple([robot.name for robot in engine.robots]),

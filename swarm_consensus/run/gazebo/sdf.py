@@ -23,9 +23,9 @@ import numpy as np
 from swarm_consensus.errors import InputError
 from swarm_consensus.safety.vehicle import ScannerModel, VehicleModel
 from swarm_consensus.scenario import Pedestrian, Scenario
+from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.models import scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.scenario.world import is_temporary
 from swarm_consensus.simulation.pedestrians import Crowd
 from swarm_consensus.vehicles.scanners import scan_topic

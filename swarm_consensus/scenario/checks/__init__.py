@@ -10,27 +10,21 @@ from itertools import filterfalse, islice
 
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.checks import (
-    apart,
     control,
-    dead_spots,
     fleet,
     laws,
     missions,
-    places,
     robots,
     site,
     sizes,
-    sortie,
     starts,
-    terrain,
     vehicles,
-    zones,
 )
 from swarm_consensus.scenario.checks.paths import in_map_terms
 from swarm_consensus.scenario.data_files import name_problems
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
-from swarm_consensus.scenario.stacking import stacking_problems
 from swarm_consensus.scenario.systems import plugin_problems, system_problems
 
 
@@ -43,16 +37,21 @@ def end_problems(scenario: Scenario) -> Iterator[str]:
         yield from arrivals.slot_problems(scenario)
 
 
+def _row(row: CheckRow) -> Callable[[Scenario], Iterator[str]]:
+    """Return the check of a row that an extension fills."""
+    return partial(row_findings, row)
+
+
 # The checks of each stage, and whether later stages must ignore the fields that a check refuses.
 _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
     {sizes.problems: True},
     {
         vehicles.vehicle_problems: True,
         site.shape_problems: True,
-        places.form_problems: True,
-        zones.form_problems: True,
-        terrain.grid_problems: True,
-        dead_spots.access_point_problems: True,
+        _row(CheckRow.PLACE_FORMS): True,
+        _row(CheckRow.ZONE_FORMS): True,
+        _row(CheckRow.TERRAIN_GRID): True,
+        _row(CheckRow.ACCESS_POINTS): True,
     },
     {
         robots.robot_problems: True,
@@ -66,22 +65,24 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         name_problems: False,
         laws.law_problems: True,
         missions.formation_problems: True,
-        sortie.sortie_problems: False,
+        _row(CheckRow.SORTIE): False,
         site.unmapped_problems: False,
-        terrain.site_problems: True,
-        zones.relation_problems: True,
+        _row(CheckRow.SCANNER_MOUNTS): False,
+        _row(CheckRow.TERRAIN_SITE): True,
+        site.base_problems: True,
+        _row(CheckRow.ZONE_RELATIONS): True,
         plugin_problems: True,
         partial(system_problems, method=lambda system: system.check): True,
     },
     {
         vehicles.stopping_problems: False,
-        apart.apart_problems: False,
-        dead_spots.separation_problems: False,
+        _row(CheckRow.TIME_APART): False,
+        _row(CheckRow.SCANNER_SEPARATION): False,
         missions.goal_problems: True,
-        places.site_problems: True,
+        _row(CheckRow.PLACE_SITES): True,
         starts.start_problems: False,
-        zones.occupant_problems: False,
-        stacking_problems: False,
+        _row(CheckRow.ZONE_OCCUPANTS): False,
+        _row(CheckRow.STACKED_FLIGHT): False,
         missions.chain_problems: False,
         missions.sight_problems: False,
         partial(system_problems, method=lambda system: system.check_places): True,

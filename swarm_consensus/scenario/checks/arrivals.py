@@ -21,9 +21,9 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.tangents import pieces_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
-from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.paths import POCKET, free_regions, half_width, start_of, turning_room
 from swarm_consensus.scenario.checks.starts import nearest_parted
+from swarm_consensus.scenario.checks.visits import visit_reach, visit_repair
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, separation, start_gap
 from swarm_consensus.scenario.roster import goal_named, is_worker, led_by, names_of, shapes_of

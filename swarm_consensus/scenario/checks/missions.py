@@ -17,17 +17,16 @@ from swarm_consensus.motion.behaviours.loading import maker_of
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
-from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.fields import label_problems, point_problems, unknown_problems
 from swarm_consensus.scenario.checks.paths import ObstacleIndex, start_of
-from swarm_consensus.scenario.checks.terrain import goal_height_problems
 from swarm_consensus.scenario.checks.vehicles import rounded_up
+from swarm_consensus.scenario.checks.visits import visit_reach, visit_repair
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import cruise_altitude, link_length, separation, start_gap
 from swarm_consensus.scenario.roster import is_worker, led_by, members, names_of, robot_names, route_named, shapes_of
-from swarm_consensus.scenario.stacking import REPAIR, is_stacked, lands
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import top_of
 from swarm_consensus.utilities.plugins import PluginError
 
@@ -289,7 +288,7 @@ def _goal_problems(
         above = len(goal) == 3 and goal[2] > top_of(obstacle)
         if obstacle.known and not above and shapely.Polygon(obstacle.polygon_m).contains(point):
             yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"
-    if problem := next(goal_height_problems(scenario, path, goal), ""):
+    if problem := next(row_findings(CheckRow.GOAL_HEIGHT, scenario, path, goal), ""):
         yield problem
         return
     low, high = band_of(scenario)
@@ -438,13 +437,8 @@ def _column_problems(
     scenario: Scenario, subject: str, across: float, pairs: Iterable[tuple[_Kind, _Kind]]
 ) -> Iterator[str]:
     """Report two slots, `across` m apart in the plane, that some pair of robots can take only in stacked flight."""
-    landing = [(one.model, other.model) for one, other in pairs if lands(one.model) or lands(other.model)]
-    least = max((separation(*pair) for pair in landing), default=0.0)
-    if across < least - _TOLERANCE and not is_stacked(scenario):
-        yield (
-            f"{subject} {across:.2f} m apart in the plane, must be at least {least:.2f} m while "
-            f"control.stacked_flight is not true; {REPAIR}"
-        )
+    models = [(one.model, other.model) for one, other in pairs]
+    return row_findings(CheckRow.STACKED_SLOTS, scenario, subject, across, models)
 
 
 def _altitude_problems(

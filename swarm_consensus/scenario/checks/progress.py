@@ -21,7 +21,6 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.quorum import is_majority
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.arrivals import link_warnings
-from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.scenario.checks.emulation import unemulated_warnings
 from swarm_consensus.scenario.checks.fleet import map_warnings
 from swarm_consensus.scenario.checks.laws import law_warnings
@@ -34,8 +33,8 @@ from swarm_consensus.scenario.checks.paths import (
     start_of,
     start_regions,
 )
-from swarm_consensus.scenario.checks.scanners import open_space_warnings
 from swarm_consensus.scenario.checks.vehicles import speed_warnings
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import blocking, cruise_altitude, distances, place
@@ -65,7 +64,7 @@ def standstills(scenario: Scenario) -> Iterator[Standstill]:
 
     A robot moves only while it is in radio contact with a majority.
     """
-    if scenario.control.separation == "scanner" or scenario.radio.access_points_m:  # see `dead_spot_warnings`
+    if scenario.control.separation == "scanner" or scenario.radio.access_points_m:  # see `CheckRow.DEAD_SPOTS`
         return
     anywhere = scenario.control.starts == "anywhere"
     if anywhere:  # only the founders that are on the site form the first quorum
@@ -245,7 +244,8 @@ def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) 
     if simulated and scenario.armed is False and not any(command.order == "arm" for command in scenario.commands):
         stopped.append(Standstill("armed is false and commands has no arm order: no robot moves until you arm it"))
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
-    found = chain(found, speed_warnings(scenario), open_space_warnings(scenario), dead_spot_warnings(scenario))
+    found = chain(found, speed_warnings(scenario), row_findings(CheckRow.OPEN_SPACE, scenario))
+    found = chain(found, row_findings(CheckRow.DEAD_SPOTS, scenario))
     found = chain(found, unemulated_warnings(scenario), law_warnings(scenario))
     warnings = [*islice(chain(map_warnings(scenario), _size_warnings(scenario), found), PROBLEMS + 1)]
     if len(warnings) > PROBLEMS:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import math
 import re
 from collections.abc import Iterator
 
 from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
-from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE
 from swarm_consensus.safety.vehicle import LEASH, VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import names_of
@@ -99,22 +98,7 @@ def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str
             f"{entry.vehicle}, {model.tracking:g} m"
         )
     yield from _sensor_problems(path, entry, model)
-    if model.footprint is not None:
-        yield from _rectangle_problems(path, entry, model)
-
-
-def _rectangle_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[str]:
-    """Report odometry errors beyond A16: in a passage, the tracking error bound covers none."""
-    sensors, radius = entry.sensors, model.radius
-    error = LIKELY * sensors.drift_std_m + 0.5 * sensors.jump_m + model.creep_speed * sensors.delay_s
-    error += max(LIKELY * sensors.position_std_m - NOISE, 0.0)
-    error += 2.0 * radius * max(LIKELY * sensors.heading_std_rad - HEADING_ERROR, 0.0)
-    if round(error, 6) > model.uncertainty:
-        yield (
-            f"{path}.sensors displaces the footprint of a {entry.vehicle} by up to {error:.3g} m, must be at most its "
-            f"localisation_m, {model.uncertainty:g} m; set vehicles.{entry.vehicle}.localisation_m to "
-            f"[{math.ceil(round(100.0 * error, 4)) / 100.0:g}, 0]"
-        )
+    yield from row_findings(CheckRow.FOOTPRINT_ERRORS, scenario, path, entry)
 
 
 def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[str]:

@@ -8,17 +8,16 @@ from itertools import pairwise
 
 import shapely
 
-from swarm_consensus.network.walls import unmapped_range, wall_ranges
 from swarm_consensus.scenario import Obstacle, Pedestrian, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.fields import point_problems, until_problems
-from swarm_consensus.scenario.checks.paths import in_map_terms
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
+from swarm_consensus.scenario.ground import terrain_of
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.world import is_temporary
 
 _WALK = ("speed_m_s", "from_s", "repeat")  # fields that `times_s` replaces
-_ROUNDED = 1e-6  # m/s
 
 
 def shape_problems(scenario: Scenario) -> Iterator[str]:
@@ -89,6 +88,14 @@ def _altitude_problems(scenario: Scenario) -> Iterator[str]:
             yield f"altitude_m begins at {low:g}, must be at least {model.radius:g}, the radius of a {name}"
 
 
+def base_problems(scenario: Scenario) -> Iterator[str]:
+    """Report an obstacle with a base on level ground."""
+    if terrain_of(scenario) is not None:
+        return
+    if based := [index for index, each in enumerate(scenario.obstacles) if each.base_m is not None]:
+        yield f"obstacles[{based[0]}].base_m is given, but terrain is not; delete it, and add it to height_m"
+
+
 def unmapped_problems(scenario: Scenario) -> Iterator[str]:
     for index, obstacle in enumerate(sure(lambda: scenario.obstacles)):
         yield from sure(_obstacle_problems, f"obstacles[{index}]", obstacle)
@@ -96,7 +103,7 @@ def unmapped_problems(scenario: Scenario) -> Iterator[str]:
         yield from sure(_pedestrian_problems, f"pedestrians[{index}]", pedestrian)
     for index, entry in enumerate(sure(lambda: scenario.robots)):
         yield from sure(_outage_problems, scenario, f"robots[{index}].sensors.scan_outages", entry)
-    for find in (_people_problems, _sight_problems, _expect_problems, _scanner_problems):
+    for find in (_people_problems, _sight_problems, _expect_problems):
         yield from sure(find, scenario)
 
 
@@ -163,63 +170,24 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
         yield "expect.pedestrian_contacts is given, but there are no pedestrians; add some, or remove it"
 
 
-def _scanner_problems(scenario: Scenario) -> Iterator[str]:
-    if any(vehicle.scanner is not None for vehicle in scenario.vehicles.values()):
-        from swarm_consensus.scenario.checks.scanners import scanner_problems  # noqa: PLC0415 - most worlds have none
-
-        yield from scanner_problems(scenario)
-
-
 def unmapped_notes(scenario: Scenario) -> list[str]:
     """Return why the robots of a valid world may hit what is not on their map."""
-    notes = list(_blind_robot_notes(scenario))
-    if not any(model.scanners for model in models_of(scenario)):
-        return notes
-    notes += [*_unmapped_wall_notes(scenario), *_people_notes(scenario)]
-    from swarm_consensus.scenario.checks.scanners import scanner_notes  # noqa: PLC0415 - most worlds have none
-
-    by_field = {note.partition(",")[0]: note for note in scanner_notes(scenario)}  # one for all robots of a vehicle
-    return [*notes, *(in_map_terms(scenario, note) for note in by_field.values())]
+    return [*_blind_robot_notes(scenario), *row_findings(CheckRow.SCANNER_NOTES, scenario)]
 
 
-def _blind_vehicles(scenario: Scenario) -> list[str]:
+def blind_vehicles(scenario: Scenario) -> list[str]:
+    """Return the names of the vehicles in use that have no scanner."""
     return sorted({entry.vehicle for entry in scenario.robots if not model_of(scenario, entry.vehicle).scanners})
 
 
 def _blind_robot_notes(scenario: Scenario) -> Iterator[str]:
-    hazards = ["unknown obstacles"] * any(not each.known for each in scenario.obstacles)
-    hazards += ["people"] * bool(scenario.pedestrians or scenario.people)
-    if hazards and (blind := _blind_vehicles(scenario)):
+    hazards = []
+    if any(not each.known for each in scenario.obstacles):
+        hazards.append("unknown obstacles")
+    if scenario.pedestrians or scenario.people:
+        hazards.append("people")
+    if hazards and (blind := blind_vehicles(scenario)):
         yield f"robots without a scanner ({', '.join(blind)}) do not avoid {' or '.join(hazards)}"
-
-
-def _unmapped_wall_notes(scenario: Scenario) -> Iterator[str]:
-    """Yield what rovers that maintain links assume about the walls that weaken their radio."""
-    length, crossed = unmapped_range(wall_ranges(scenario.radio.attenuation))
-    all_sense_walls = not _blind_vehicles(scenario) and all(model.dims == 2 for model in models_of(scenario))
-    has_links = scenario.control.redundancy and sum(len(names_of(each)) for each in scenario.robots) > 1
-    if length and all_sense_walls and has_links:
-        yield (
-            f"radio.wall_loss_db is {scenario.radio.wall_loss_db:g}: robots assume that a link of up to {length:.1f} m "
-            f"crosses at most {crossed} walls; if the site has more, increase it or use radio.walls: block instead"
-        )
-
-
-def _people_notes(scenario: Scenario) -> Iterator[str]:
-    """Yield where the contact speed of the section ``people`` does not apply."""
-    people = scenario.people
-    if people is None:
-        if scenario.pedestrians:
-            yield "there are pedestrians but no section people: robots may touch a moving person at full speed"
-        return
-    if any(model.dims == 3 and model.trails for model in models_of(scenario)):
-        yield "an autopilot does not slow down near people: keep them away from where drones take off and land"
-    speeds = [top_speed(each) for each in scenario.pedestrians]
-    if count := sum(speed > people.walking_speed_m_s + _ROUNDED for speed in speeds):
-        yield (
-            f"people.walking_speed_m_s is {people.walking_speed_m_s:g}, but {count} of the pedestrians are faster, up "
-            f"to {max(speeds):.2f} m/s: the contact speed is not guaranteed for them"
-        )
 
 
 def top_speed(pedestrian: Pedestrian) -> float:

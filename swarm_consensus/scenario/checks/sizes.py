@@ -10,13 +10,11 @@ from collections.abc import Iterator
 
 from swarm_consensus.scenario import Graph, Robot, Scenario
 from swarm_consensus.scenario.checks.fields import size_problems
-from swarm_consensus.scenario.checks.scanners import MOST_SCANNERS
+from swarm_consensus.scenario.limits import MOST_CORNERS, MOST_PLACES, MOST_SCANNERS, MOST_ZONES
 from swarm_consensus.scenario.models import scanners_of
 from swarm_consensus.scenario.partly import each_sure, sure
-from swarm_consensus.scenario.places import MOST_PLACES
 from swarm_consensus.scenario.roster import MOST_ROBOTS
 from swarm_consensus.scenario.systems import shipped_systems
-from swarm_consensus.scenario.zones import MOST_CORNERS, MOST_ZONES
 
 MOST_ACCESS_POINTS = 64
 MOST_GRAPHS = 32

@@ -14,7 +14,8 @@ from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
 from swarm_consensus.scenario.checks.paths import ObstacleIndex, blocked
-from swarm_consensus.scenario.checks.terrain import low_start_problems
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import (
@@ -31,7 +32,6 @@ from swarm_consensus.scenario.placement import (
     start_links,
 )
 from swarm_consensus.scenario.systems import link_problems
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import is_present, top_of
 from swarm_consensus.utilities.arrays import Array
 
@@ -101,7 +101,7 @@ def _altitude_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[
     model = model_of(scenario, entry.vehicle)
     if model.dims == 2:
         return
-    if problem := next(low_start_problems(scenario, path, entry), ""):
+    if problem := next(row_findings(CheckRow.START_HEIGHT, scenario, path, entry), ""):
         yield problem
         return
     reach, band = model.headroom, band_of(scenario)

@@ -9,9 +9,8 @@ from typing import Any, TypeGuard
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.scenario.checks.places import name_problems
-from swarm_consensus.scenario.limits import PROBLEMS, read_text
-from swarm_consensus.scenario.places import MOST_PLACES
+from swarm_consensus.scenario.checks.site_names import name_problems
+from swarm_consensus.scenario.limits import MOST_PLACES, PROBLEMS, read_text
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.syntax.text import read, write
 

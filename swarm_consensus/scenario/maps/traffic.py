@@ -10,7 +10,7 @@ from typing import NamedTuple
 import shapely
 
 from swarm_consensus.scenario import NamedPlace, ZoneSpec
-from swarm_consensus.scenario.checks.places import LONGEST_NAME
+from swarm_consensus.scenario.checks.site_names import LONGEST_NAME
 from swarm_consensus.scenario.maps.outlines import Place
 
 SLOWEST = 0.05  # m/s, lowest limit of a zone

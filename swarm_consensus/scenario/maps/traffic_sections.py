@@ -13,7 +13,7 @@ import shapely
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, ZoneSpec
-from swarm_consensus.scenario.limits import PROBLEMS, shortened
+from swarm_consensus.scenario.limits import MOST_CORNERS, MOST_PLACES, MOST_ZONES, PROBLEMS, shortened
 from swarm_consensus.scenario.maps.formats import read_mask
 from swarm_consensus.scenario.maps.geographic import own_fence
 from swarm_consensus.scenario.maps.lanes import lane_zones
@@ -22,9 +22,7 @@ from swarm_consensus.scenario.maps.missions import listed, mapping
 from swarm_consensus.scenario.maps.outlines import Outline
 from swarm_consensus.scenario.maps.speed_masks import speed_zones
 from swarm_consensus.scenario.maps.traffic import MapTraffic, UniqueNames
-from swarm_consensus.scenario.places import MOST_PLACES
 from swarm_consensus.scenario.syntax.form import spell
-from swarm_consensus.scenario.zones import MOST_CORNERS, MOST_ZONES
 
 _LEAST = 1e-3  # m² of a zone within the geofence
 

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Sequence
-
 from msgspec.structs import replace
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
 from swarm_consensus.scenario.syntax.form import spell
-
-_PLACE = re.compile(r"places\[(\d+)\]\.?\s*(.*)", re.DOTALL)
+from swarm_consensus.scenario.syntax.references import of_places
 
 
 def with_usable_places(scenario: Scenario, first: int, notes: list[str]) -> tuple[Scenario, list[str]]:
@@ -31,9 +27,3 @@ def with_usable_places(scenario: Scenario, first: int, notes: list[str]) -> tupl
         if not dropped:
             return scenario, found
         scenario = replace(scenario, places=[each for at, each in enumerate(scenario.places) if at not in dropped])
-
-
-def of_places(problems: Sequence[str], first: int) -> list[tuple[int, str]]:
-    """Return the problems of the map's places, each as the index of its place and the rest of the sentence."""
-    matches = map(_PLACE.match, problems)
-    return [(int(match[1]), match[2]) for match in matches if match and int(match[1]) >= first]

@@ -15,24 +15,21 @@ from swarm_consensus import __version__
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import staged
-from swarm_consensus.scenario.checks.terrain import grid_problems
 from swarm_consensus.scenario.data_files import file_problems, with_data_folder
+from swarm_consensus.scenario.extensions import completed
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
-from swarm_consensus.scenario.maps.usable_places import of_places, with_usable_places
 from swarm_consensus.scenario.partly import path_of, sure, without
-from swarm_consensus.scenario.places import locate, unlocate
 from swarm_consensus.scenario.reading.footprints import convert_footprints
 from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.migration import migrated, safer_if_new, with_cautious_presets
 from swarm_consensus.scenario.reading.stored import STAMP, Purpose, advise, review, warn
-from swarm_consensus.scenario.reading.terrain_file import include_terrain
 from swarm_consensus.scenario.syntax.commas import decimal_commas
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.form import form_problems, problems, spell, valid_part
+from swarm_consensus.scenario.syntax.references import locate, of_places, unlocate
 from swarm_consensus.scenario.syntax.text import line_of, read, write
 from swarm_consensus.scenario.systems import ORIGINAL_KEYS, system_type
-from swarm_consensus.scenario.terrain import terrain_of, with_bases
 from swarm_consensus.utilities.plugins import PluginError, use_copies
 
 VERSION = 1
@@ -150,9 +147,11 @@ def examine(
     metres = draft.metres
     scenario = valid_part(metres.content) if draft.problems else migrated(metres.content, version)
 
-    if draft.is_well_formed and not any(grid_problems(scenario)) and (terrain := terrain_of(scenario)) is not None:
-        scenario = with_bases(scenario, terrain)
+    if draft.is_well_formed:
+        scenario = completed(scenario)
     if draft.map_places and draft.is_well_formed and not draft.unread and scenario.included_map is not None:
+        from swarm_consensus.scenario.maps.usable_places import with_usable_places  # noqa: PLC0415 - few maps have any
+
         scenario, unusable = with_usable_places(scenario, draft.map_places.start, scenario.included_map.notes)
         if unusable:
             return staged(scenario)[1], _located(unusable, source, node)
@@ -221,6 +220,8 @@ def _draft_of(content: Any, folder: Path) -> _Draft:
             content = {"bounds_m": []} | content
     metres = InMetres(content, "origin" in unread)
     if isinstance(content, dict) and isinstance(content.get("terrain"), str):
+        from swarm_consensus.scenario.reading.terrain_file import include_terrain  # noqa: PLC0415 - few worlds have one
+
         problems += include_terrain(metres.content, folder, unread + metres.unread)
         unread += [] if "terrain" in metres.content else ["terrain"]
     unplaced = locate(metres.content)

@@ -14,9 +14,9 @@ from msgspec.structs import replace
 
 from swarm_consensus.robot.presets import CAUTIOUS
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.extensions import CheckRow, row_findings
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import models_of
-from swarm_consensus.scenario.stacking import stacked_goals, stacked_starts
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import USUAL_HEIGHT, top_of
 
 DERIVED_SINCE = 3  # version from which a vehicle's omitted values follow from its size and speed
@@ -53,7 +53,7 @@ def _with_implied_stacking(scenario: Scenario) -> Scenario:
     """Switch stacked flight on if starts or goals are above each other, as releases up to 0.6.0 do."""
     if scenario.control.stacked_flight is None:
         with suppress(LookupError, ValueError, TypeError):  # the checks name an invalid vehicle or position
-            if stacked_starts(scenario) or (scenario.mission.goals_m and stacked_goals(scenario, with_loops=True)):
+            if any(row_findings(CheckRow.IMPLIED_STACKING, scenario)):
                 return replace(scenario, control=replace(scenario.control, stacked_flight="implied"))
     return scenario
 
@@ -79,8 +79,9 @@ def safer_if_new(scenario: Scenario, version: int | None) -> Iterator[str]:
         if each.height_m == USUAL_HEIGHT and top_of(each) < ceiling
     ]
     if low and any(model.dims == 3 for model in models):
+        more = f" and {len(low) - 1} more" if len(low) > 1 else ""
         yield (
-            f"drones fly over obstacles[{low[0]}]{f' and {len(low) - 1} more' * (len(low) > 1)} above "
+            f"drones fly over obstacles[{low[0]}]{more} above "
             f"{USUAL_HEIGHT:g} m, which this folder assumes where height_m is missing; new folders keep drones out of "
             "such obstacles, so run 'swarm fleet make' on your world file"
         )

@@ -18,7 +18,7 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import LARGEST, Pedestrian, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.basics import denoised, multiplied
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.checks.apart import clock_limit
+from swarm_consensus.scenario.checks.visits import clock_limit
 from swarm_consensus.scenario.models import model_of, pace_of, scanners_of
 from swarm_consensus.scenario.placement import separation, start_gap
 from swarm_consensus.scenario.roster import names_of

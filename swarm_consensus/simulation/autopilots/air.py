@@ -6,8 +6,8 @@ import cmath
 import math
 from collections.abc import Sequence
 
-from swarm_consensus.flight.drag import FULL_TILT, load_at
 from swarm_consensus.scenario import Sortie
+from swarm_consensus.vehicles.drag import FULL_TILT, load_at
 
 _EXPONENT = 1.4  # of the airspeed in the drag. It is not that of the robots' estimate, which must do without it.
 

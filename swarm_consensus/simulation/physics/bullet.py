@@ -12,8 +12,8 @@ from shapely import Polygon
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.safety.obstacles import Prism, convex_pieces, decomposed, fence_corners
 from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
+from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses

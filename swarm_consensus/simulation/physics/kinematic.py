@@ -7,19 +7,18 @@ Bodies are spheres or rectangles, and contacts are detected from the true distan
 
 from __future__ import annotations
 
-import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 import numpy as np
 import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.safety.ground import ground_at
-from swarm_consensus.safety.rules.rovers.body.shape import outline_at
 from swarm_consensus.scenario import Obstacle, Scenario
+from swarm_consensus.scenario.ground import levelled, terrain_of
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import levelled, terrain_of
 from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
 from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns
@@ -28,6 +27,9 @@ from swarm_consensus.simulation.physics.wheel_motors import WheelGoals
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.utilities.arrays import Array, length
+
+if TYPE_CHECKING:
+    from swarm_consensus.simulation.physics.rectangles import RectangleOutlines
 
 
 class KinematicWorld:
@@ -53,7 +55,7 @@ class KinematicWorld:
         self._take_off = TakeOff(len(robots), scenario.altitude_m[0])
         self._clearance = Clearance(robots, scenario.obstacles)
         self._footprints = {row: model.footprint for row, model in enumerate(models) if model.footprint is not None}
-        self._headings: dict[int, float] = {}  # rad, of these robots at the start of the period
+        self._rectangles = _rectangles_of(self._footprints)
         self._touching: set[tuple[str, str]] = set()
         self._motors = WheelGoals(models)
         self._silence = Silence(models, 1.0 / scenario.control.rate_hz)
@@ -69,8 +71,8 @@ class KinematicWorld:
         """Advance one control period; see `World.step`."""
         self._clearance.switched(self._steps * self._step)
         executed = self._silence.heed(self._motors.accepted(commands)).tolist()
-        if self._footprints:
-            self._headings = {row: self._bodies[row].heading for row in self._footprints}
+        if self._rectangles is not None:
+            self._rectangles.begin(self._bodies)
         motion = move_all(self._bodies, executed, self._steps * self._step, self.substeps)
         path = np.ascontiguousarray(motion.swapaxes(0, 1))
         above = levelled(self._terrain, path)
@@ -182,11 +184,10 @@ class KinematicWorld:
 
     def _outline(self, robot: int, position: Array, step: int) -> shapely.Polygon:
         """Return a robot from above, after a step of this period."""
-        if robot not in self._footprints:
+        if self._rectangles is None or robot not in self._footprints:
             return shapely.Point(position[robot, :2]).buffer(self._robots[robot].model.radius)
-        turn = math.remainder(self._bodies[robot].heading - self._headings[robot], math.tau)
-        heading = self._headings[robot] + turn * (step + 1) / self.substeps
-        return outline_at(self._footprints[robot], complex(*position[robot, :2]), heading)
+        centre = complex(*position[robot, :2])
+        return self._rectangles.outline(robot, centre, self._bodies[robot].heading, step + 1, self.substeps)
 
     def _wall_contacts(self, position: Array, step: int) -> set[tuple[str, str]]:
         """Return the contacts between powered robots and obstacles."""
@@ -197,3 +198,11 @@ class KinematicWorld:
             for i, j in zip(*hits, strict=True)
             if i not in self._footprints or self._clearance.touches(self._outline(i, position, step), j)
         }
+
+
+def _rectangles_of(footprints: Mapping[int, tuple[float, float]]) -> RectangleOutlines | None:
+    if not footprints:
+        return None
+    from swarm_consensus.simulation.physics.rectangles import RectangleOutlines  # noqa: PLC0415 - most robots are round
+
+    return RectangleOutlines(footprints)

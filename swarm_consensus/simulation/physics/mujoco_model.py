@@ -15,8 +15,8 @@ from shapely import Polygon
 
 from swarm_consensus.safety.obstacles import convex_pieces
 from swarm_consensus.scenario import Obstacle, Scenario
+from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.simulation.physics.airframe import GRAVITY, airframe_of, hull_of
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import build_of

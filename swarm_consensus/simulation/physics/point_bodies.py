@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import Response, RoverResponse
 from swarm_consensus.simulation.physics.wind import GustDisplacement, Wind
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
+    from swarm_consensus.safety.rules.flight.terrain import Terrain
     from swarm_consensus.scenario.placement import PlacedRobot
     from swarm_consensus.utilities.arrays import Vector
 

@@ -19,8 +19,8 @@ from swarm_consensus.network.walls import Wall, cut_by_walls
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Obstacle, Scenario
+from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.terrain import wall_height
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.physics.camera import Camera
 from swarm_consensus.simulation.physics.looks import FLOOR, KERB, STONE, Rgb, parts_of, prism

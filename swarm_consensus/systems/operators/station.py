@@ -27,9 +27,9 @@ from swarm_consensus.scenario.checks.paths import start_regions
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import founders, group_secret, simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.places import unknown_place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import group_of, members, names_of
+from swarm_consensus.scenario.syntax.references import unknown_place
 from swarm_consensus.systems.operators.checks import NEEDS_LOG
 from swarm_consensus.systems.operators.commands import REAL, Commands, Objection
 from swarm_consensus.systems.operators.feasibility import Feasibility, goals_and_sites, place_name, unknown_zone

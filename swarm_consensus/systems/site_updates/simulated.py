@@ -14,7 +14,7 @@ from swarm_consensus.network.manifest import Manifest
 from swarm_consensus.robot.admission.notices import FLEET
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.dead_spots import access_points_of
+from swarm_consensus.scenario.access_points import access_points_of
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.simulation.engine import Engine

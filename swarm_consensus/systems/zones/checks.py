@@ -12,6 +12,7 @@ from swarm_consensus.motion.planning.circuit import Circuit
 from swarm_consensus.motion.planning.passage import planning_walls
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic, layout_of
+from swarm_consensus.rovers.site.zones import zones_of
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.rules.rovers.zones import zone_clearance
@@ -21,7 +22,6 @@ from swarm_consensus.scenario.checks.paths import SiteConfig, start_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import is_listed, names_of
 from swarm_consensus.scenario.syntax.form import spell
-from swarm_consensus.scenario.zones import zones_of
 from swarm_consensus.utilities.arrays import Array
 
 

@@ -17,7 +17,7 @@ from swarm_consensus.network.frame import notes_of
 from swarm_consensus.network.kinds import DOOR
 from swarm_consensus.robot.devices import EXECUTOR
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.dead_spots import access_points_of
+from swarm_consensus.scenario.access_points import access_points_of
 from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Now, Site, SiteDevice
 from swarm_consensus.systems.zones.doors import TOPIC, DoorAction, DoorResult

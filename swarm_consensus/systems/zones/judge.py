@@ -12,11 +12,11 @@ import shapely
 
 from swarm_consensus.evaluation.judge import Expectation, SiteRulesJudge, Tell, at_most
 from swarm_consensus.evaluation.speeds import fastest_speed
+from swarm_consensus.rovers.site.zones import capacity_of, speed_in
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import ZoneSpec
-from swarm_consensus.scenario.zones import capacity_of, speed_in
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.zones.device import ShutDoor
 from swarm_consensus.systems.zones.status import ZoneStatus

@@ -10,7 +10,7 @@ a contact fails only a run that expects none:
   new: 'if expect.contacts is not None:'
   origin: docs/specification/verdict.md
 goals above each other need no stacked flight:
-  file: scenario/stacking.py
+  file: flight/checks/stacking.py
   old: 'elif found := stacked_goals(scenario):'
   new: 'elif found := "":'
   origin: docs/specification/flight-safety.md

@@ -459,7 +459,7 @@ a system gets the live parts:
   origin: docs/specification/guarantees.md
   guarantee: shield
 every world has stacked flight:
-  file: scenario/stacking.py
+  file: flight/checks/stacking.py
   old: return bool(scenario.control.stacked_flight)
   new: return True
   origin: docs/specification/guarantees.md

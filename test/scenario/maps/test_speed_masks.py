@@ -14,9 +14,9 @@ from PIL import Image
 
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.limits import MOST_CORNERS, MOST_ZONES
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.inclusion import with_map
-from swarm_consensus.scenario.zones import MOST_CORNERS, MOST_ZONES
 
 ABSOLUTE = {"speed_type": "absolute", "speed_base": 0, "speed_multiplier": 0.02}
 

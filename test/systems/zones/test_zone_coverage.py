@@ -15,8 +15,8 @@ from two_halls import box, halls, judged, report, until
 from swarm_consensus import Simulation
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.planning.zone_costs import ZoneLayout
+from swarm_consensus.rovers.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.safety.config import Zone
-from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.zones.approach import ZoneApproach
 from swarm_consensus.systems.zones.component import ZonesComponent

@@ -14,10 +14,10 @@ import msgspec
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.limits import PROBLEMS
-from swarm_consensus.scenario.places import locate
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.form import problems as form_problems
 from swarm_consensus.scenario.syntax.form import spell
+from swarm_consensus.scenario.syntax.references import locate
 from swarm_consensus.systems.shared_log.schema import Agreement
 from swarm_consensus.systems.tasks.board.kinds import KINDS_OF_TASK, kind_asked_by, kind_of
 from swarm_consensus.systems.tasks.board.signed import OVERHEAD

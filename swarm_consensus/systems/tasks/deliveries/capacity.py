@@ -10,7 +10,7 @@ from itertools import pairwise
 import numpy as np
 
 from swarm_consensus.motion.planning.zone_costs import PASSAGE_S
-from swarm_consensus.scenario.zones import zones_of
+from swarm_consensus.rovers.site.zones import zones_of
 from swarm_consensus.systems.tasks.deliveries.queues import occupancy
 from swarm_consensus.systems.tasks.interface.site import TaskSite
 from swarm_consensus.systems.tasks.model.texts import printable

@@ -9,12 +9,13 @@ from functools import cached_property
 import shapely
 from msgspec.structs import replace
 
+from swarm_consensus.flight.checks.terrain import height_objection
+from swarm_consensus.rovers.checks.places import PlaceCheck
+from swarm_consensus.rovers.site.places import SLACK, corridor_of
 from swarm_consensus.rovers.trip import THERE
 from swarm_consensus.scenario.checks.fields import position_problems
 from swarm_consensus.scenario.checks.paths import blocked, half_width
-from swarm_consensus.scenario.checks.places import PlaceCheck
-from swarm_consensus.scenario.checks.terrain import height_objection
-from swarm_consensus.scenario.places import SLACK, corridor_of, unknown_place
+from swarm_consensus.scenario.syntax.references import unknown_place
 from swarm_consensus.systems.charging.configuration import claims_of, permits_of
 from swarm_consensus.systems.tasks.interface.checks import Refuse, TaskChecks, text_problems
 from swarm_consensus.systems.tasks.interface.site import Mobility, TaskSite

@@ -9,8 +9,8 @@ from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import ControllerResult
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.destination import Destination
+from swarm_consensus.rovers.site.places import SLACK
 from swarm_consensus.rovers.trip import THERE, Trip, TripOutcome
-from swarm_consensus.scenario.places import SLACK
 from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks
 from swarm_consensus.systems.tasks.deliveries.pricing import is_shut_out
 from swarm_consensus.systems.tasks.interface.context import WorkerContext

@@ -16,12 +16,12 @@ from swarm_consensus.safety.obstacles import Prism, blocking_walls, fence_corner
 from swarm_consensus.safety.rules.flight.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.access_points import access_points_of, are_covered, radios_at
 from swarm_consensus.scenario.checks.paths import SiteConfig, start_regions
-from swarm_consensus.scenario.dead_spots import access_points_of, are_covered, radios_at
+from swarm_consensus.scenario.ground import band_of, terrain_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import cruise_altitude
 from swarm_consensus.scenario.roster import is_external, is_worker, names_of, robot_names
-from swarm_consensus.scenario.terrain import band_of, terrain_of
 from swarm_consensus.systems.tasks.model.schema import StopSpec
 from swarm_consensus.systems.tasks.model.task import StoredTask, TaskStop, stop_of
 from swarm_consensus.utilities.geodesy import GeoPlace

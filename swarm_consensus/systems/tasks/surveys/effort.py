@@ -9,20 +9,20 @@ from itertools import pairwise
 import numpy as np
 import shapely
 
-from swarm_consensus.flight.drag import Drag
 from swarm_consensus.flight.flight_times import FlightTimes, with_allowance
 from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Sortie
 from swarm_consensus.scenario.checks.paths import start_of
+from swarm_consensus.scenario.ground import takeoff_height
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.placement import cruise_altitude
-from swarm_consensus.scenario.terrain import takeoff_height
 from swarm_consensus.systems.tasks.model.task import EXTENT, StoredTask
 from swarm_consensus.systems.tasks.surveys.checks import SurveyChecks, area_in, key_of
 from swarm_consensus.systems.tasks.surveys.planning.lanes import Lanes
 from swarm_consensus.systems.tasks.surveys.planning.turns import Turns
 from swarm_consensus.utilities.arrays import Array, Vector, length
+from swarm_consensus.vehicles.drag import Drag
 
 _PLACES = 9  # along the lanes at most, whose ways to the starts are averaged
 _RETURNING, _ROUND_SPARE_S = 0.6, 20.0  # share of its speed, and time, that a robot reckons with to end a round

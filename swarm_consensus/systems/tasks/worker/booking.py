@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.scenario.dead_spots import are_covered
+from swarm_consensus.scenario.access_points import are_covered
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.interface.context import WorkerContext
 from swarm_consensus.systems.tasks.interface.execution import Execution

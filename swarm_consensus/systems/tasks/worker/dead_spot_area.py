@@ -12,7 +12,7 @@ from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.rules.rovers.teammates.promised_areas import PromisedArea, PromisedAreas
-from swarm_consensus.scenario.dead_spots import are_covered
+from swarm_consensus.scenario.access_points import are_covered
 from swarm_consensus.utilities.arrays import Array, length
 
 _STEP: Final = 1.0  # m between the points at which a path is examined

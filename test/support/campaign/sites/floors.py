@@ -16,7 +16,7 @@ from campaign.judge import with_guarantees
 from campaign.sites.plan import GATEWAY, Plan, PowerCut
 from campaign.sites.script import SiteScript
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
+from swarm_consensus.rovers.checks.dead_spots import dead_spot_warnings
 
 _ATTEMPTS = 200
 _LONGEST_S = 900.0

@@ -11,7 +11,7 @@ from swarm_consensus.ground_station.client.swarm_client import SwarmClient
 from swarm_consensus.ground_station.play.session import STATUS_PER_S
 from swarm_consensus.robot.messages import Status
 from swarm_consensus.run.memory import TickLoop
-from swarm_consensus.scenario.dead_spots import access_points_of
+from swarm_consensus.scenario.access_points import access_points_of
 from swarm_consensus.scenario.placement import as_placed
 from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.systems.operators.public import desk

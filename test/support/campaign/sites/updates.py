@@ -24,10 +24,10 @@ from campaign.sites.judge import Sight, SiteJudge
 from campaign.sites.warehouse import Warehouse
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.messages import Status
+from swarm_consensus.rovers.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
-from swarm_consensus.scenario.checks.dead_spots import dead_spot_warnings
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.systems.shared_log.public import LogStatus
 from swarm_consensus.systems.site_updates.public import SiteAdministrator, SiteUpdate

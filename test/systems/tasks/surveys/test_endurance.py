@@ -10,7 +10,6 @@ from hills import COPTER, hilly_world
 
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
-from swarm_consensus.flight.drag import DragEstimator
 from swarm_consensus.flight.endurance import Endurance
 from swarm_consensus.flight.flight_times import FlightTimes
 from swarm_consensus.run.experiment import parse_values
@@ -20,6 +19,7 @@ from swarm_consensus.scenario import Sortie
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.simulation.autopilots.air import Air
 from swarm_consensus.systems.tasks.system import SYSTEM
+from swarm_consensus.vehicles.drag import DragEstimator
 
 RESERVE = 0.2
 PAD = (0.0, 0.0, 10.0)

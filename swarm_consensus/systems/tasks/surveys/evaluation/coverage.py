@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.safety.ground import ground_at
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.terrain import terrain_of
+from swarm_consensus.scenario.ground import terrain_of
 from swarm_consensus.systems.tasks.model.task import SurveyArea
 from swarm_consensus.utilities.arrays import Array
 

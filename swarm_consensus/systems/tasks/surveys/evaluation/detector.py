@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 
 from swarm_consensus.safety.ground import ground_at
-from swarm_consensus.scenario.terrain import terrain_of
+from swarm_consensus.scenario.ground import terrain_of
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.systems.tasks.model.actions import Detection
 from swarm_consensus.systems.tasks.model.schema import SearchSpec, TaskSpec

@@ -1,0 +1,1 @@
+"""Checks of sorties, terrain and stacked flight."""

@@ -1,0 +1,1 @@
+"""Judges of drones with autopilots, and of flights over terrain."""

@@ -1,0 +1,1 @@
+"""What the terrain of a world means for its obstacles."""

@@ -1,0 +1,1 @@
+"""Checks of places, zones, access points and footprints."""

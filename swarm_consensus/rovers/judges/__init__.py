@@ -1,0 +1,1 @@
+"""Judges of rovers on a site, and how zones are drawn."""

@@ -1,0 +1,1 @@
+"""What the places, zones and teammates of a world mean to a rover."""

@@ -1,0 +1,1 @@
+"""Checks of scanners, and notes on what they cannot see."""

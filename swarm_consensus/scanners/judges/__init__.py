@@ -1,0 +1,1 @@
+"""Judges of what the guarantees assume of scanners."""

@@ -1,0 +1,1 @@
+"""Checks of the time for which robots may work out of radio range."""

@@ -1,0 +1,1 @@
+"""The judge of robots that leave radio range by agreement."""
