@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -25,7 +26,8 @@ def final_map(series: Mapping[str, Any], most: int = MOST_CELLS) -> Grid | None:
 def maps_over_time(series: Mapping[str, Any]) -> Iterator[tuple[int, Grid]]:
     """Yield some ticks, the last with a change among them, and the map from each on."""
     ticks = np.unique(series["map_changes"][:, 0])
-    chosen = set(ticks[:: -max(1, -(-len(ticks) // _RECORDED))].tolist())
+    every = max(1, math.ceil(len(ticks) / _RECORDED))
+    chosen = set(ticks[::-every].tolist())
     tiles: dict[Key, Cells] = {}
     changes = series["map_changes"].tolist()
     for number, (tick, i, j) in enumerate(changes):
@@ -41,7 +43,7 @@ def for_replay(series: Mapping[str, Any], period: float) -> dict[str, Any]:
     `period` is the duration of a tick, s.
     """
     changes = series["map_changes"].tolist()
-    every = max(1, -(-len(changes) // _SHOWN))
+    every = max(1, math.ceil(len(changes) / _SHOWN))
     last = {(i, j): number for number, (_, i, j) in enumerate(changes)}
     numbers = sorted({*range(0, len(changes), every), *last.values()})
     rows = [

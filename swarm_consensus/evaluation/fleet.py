@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
@@ -66,7 +67,7 @@ def site_paths(series: Mapping[str, Any]) -> Array:
         return path
     shown, stride = path.copy(), int(series.get("stride", 1))
     for at, robot, off_site in series["carried"].tolist():
-        row = -(-at // stride)
+        row = math.ceil(at / stride)
         shown[row:, robot] = np.nan if off_site else path[row:, robot]
         if 0 < row < len(path) - 1:
             shown[row, robot] = np.nan

@@ -6,6 +6,7 @@ maximum of the ticks that they stand for, in their order of occurrence, so no vi
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack
 from typing import Any
@@ -44,7 +45,8 @@ def overview(stored: SeriesFile) -> dict[str, NDArray[Any]]:
     and end in s of each period without power.
     """
     ticks, count = stored.shape("time")[0], stored.shape("names")[0]
-    stride = -(-ticks // min(max(SAMPLES // count, FEWEST_ROWS), MOST_ROWS))
+    most_rows = min(max(SAMPLES // count, FEWEST_ROWS), MOST_ROWS)
+    stride = math.ceil(ticks / most_rows)
     if stride <= 1:
         return dict(stored)
     found: dict[str, NDArray[Any]] = {"stride": np.array(stride)}
@@ -58,11 +60,11 @@ def overview(stored: SeriesFile) -> dict[str, NDArray[Any]]:
         with stored.open(name) as array:
             if name == "held":
                 many = array.shape[0] > _MOST_LINK_CHANGES
-                found[name] = _net_changes(array, -(-ticks // _LINK_WINDOWS) if many else 1)
+                found[name] = _net_changes(array, math.ceil(ticks / _LINK_WINDOWS) if many else 1)
             elif name == "heard_part":
                 found[name] = _worst_partitions(array, 2 * stride)
             elif name == "contact":
-                times = [piece[:: -(-array.shape[0] // MOST_ROWS)] for piece in array.pieces()]
+                times = [piece[:: math.ceil(array.shape[0] / MOST_ROWS)] for piece in array.pieces()]
                 found[name] = np.concatenate([np.zeros(0), *times])
             elif array.shape[:1] == (ticks,) and array.dtype.kind in "fiub" and name not in _EVENTS:
                 found[name] = _reduced(array.pieces(2 * stride), ticks, stride, _REDUCERS.get(name, _extremes))
@@ -187,7 +189,7 @@ def _worst_partitions(changes: StoredArray, window: int) -> NDArray[Any]:
 def fewer_tiles(stored: SeriesFile) -> dict[str, NDArray[Any]]:
     """Return evenly spaced versions of the discovered map's tiles, and the last version of each."""
     changes = stored["map_changes"]
-    keep = np.arange(len(changes)) % max(1, -(-len(changes) // _MOST_TILES)) == 0
+    keep = np.arange(len(changes)) % max(1, math.ceil(len(changes) / _MOST_TILES)) == 0
     keep[::-1][np.unique(changes[::-1, 1:], axis=0, return_index=True)[1]] = True
     with stored.open("map_tiles") as tiles:
         parts, begin = [np.zeros((0, *tiles.shape[1:]), dtype=tiles.dtype)], 0

@@ -132,7 +132,9 @@ class Recorder(TrajectoryDigest):
         self._bag = bag.Bag(self._file)
         shared = {"/clock": "rosgraph_msgs/msg/Clock", "/tf": "tf2_msgs/msg/TFMessage", "/diagnostics": _DIAGNOSTICS}
         if markers is not None:
-            shared |= dict.fromkeys(["/swarm/markers", "/swarm/map"] + [MOVING] * bool(markers.moving), _MARKERS)
+            shared |= dict.fromkeys(["/swarm/markers", "/swarm/map"], _MARKERS)
+            if markers.moving:
+                shared[MOVING] = _MARKERS
         own = dict.fromkeys(("ground_truth", "odom") if self._simulated else ("odom",), _ODOMETRY)
         self._declare(shared, own | {"cmd_vel": "geometry_msgs/msg/TwistStamped", "status": _DIAGNOSTICS})
         if markers is not None:

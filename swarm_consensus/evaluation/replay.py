@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import html
+import math
 import re
 import zlib
 from collections.abc import Iterator, Mapping
@@ -43,7 +44,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
     """
     time, path = series["time"], series["path"]
     tick, stride = 1.0 / scenario.control.rate_hz, int(series.get("stride", 1))  # a row has `stride` ticks
-    every = max(1, round(STEP_S / (stride * tick)), -(-path.shape[0] * path.shape[1] // MOST))
+    every = max(1, round(STEP_S / (stride * tick)), math.ceil(path.shape[0] * path.shape[1] / MOST))
     rows = np.minimum(np.arange(0, len(time) - 1 + every, every), len(time) - 1)
     places = path[rows]
     unknown = np.isnan(places).any(axis=2)

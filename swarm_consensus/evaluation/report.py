@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import html
 import io
+import math
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -114,7 +115,7 @@ def connectivity(axes: Axes, series: Series) -> None:
         if text:
             axes.text(begin, 0.98, text, transform=full_height, fontsize=7.5, va="top")
     low, middle, high = spread(series["estimated"])
-    bins = np.arange(0, len(time), -(-len(time) // _BAND_POINTS))
+    bins = np.arange(0, len(time), math.ceil(len(time) / _BAND_POINTS))
     band = np.fmin.reduceat(low, bins), np.fmax.reduceat(high, bins)
     axes.fill_between(time[bins], *band, color=ORANGE, alpha=0.3, linewidth=0, label="range of estimates")
     basis = "recorded" if "label" in series else "true"

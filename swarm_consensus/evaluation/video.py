@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Protocol, runtime_checkable
@@ -50,7 +51,7 @@ class Film:
         self._folder = folder
         self._scenario = scenario
         self._names = names
-        self._every = -(-rate // _FILM_HZ)  # ticks
+        self._every = math.ceil(rate / _FILM_HZ)  # ticks
         self._alive: NDArray[np.bool_] | None = None  # in the last tick
         self._view: SwarmView | None = None
         self._writer: Any = None

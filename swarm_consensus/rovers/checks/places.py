@@ -189,5 +189,6 @@ def _clearance_objection(place: NamedPlace, model: VehicleModel, free: shapely.G
     nearest = None if shapely.intersects_xy(free, x, y) else shapely.shortest_line(free, shapely.Point(x, y))
     if nearest is None or nearest.length <= (0.0 if place.within_m else SLACK):
         return ""
-    (u, v), repair = nearest.coords[0], ", or give it heading_rad and approach_m" * (model.dims == 2)
+    u, v = nearest.coords[0]
+    repair = ", or give it heading_rad and approach_m" if model.dims == 2 else ""
     return f".at_m is [{x:g}, {y:g}], too near an obstacle or the geofence; move it to [{u:.2f}, {v:.2f}]{repair}"

@@ -52,7 +52,7 @@ def external_inputs(commands: Any, plans: Any, goals: Any, loop: TickLoop) -> di
         command = None if move is None else VelocityCommand(np.array(move[:3]), move[3])
         cancel = robot in places and goal is None
         inputs[robot] = ExternalInput(command=command, path=paths.get(robot), goal=goal, cancel=cancel)
-    if off := [names[robot] for robot in inputs if control_of(agents[robot]) is None]:
+    if off := [names[robot] for robot in inputs if control_of(loop, robot) is None]:
         repair = "set mission.behaviour to external, or list the robots in external.robots or external.takeover"
         raise InputError([f"commands, plans and goals are off for {', '.join(off)}: {repair}"])
     return inputs
@@ -63,7 +63,7 @@ def refused_goals(external: Mapping[int, ExternalInput], loop: TickLoop) -> list
     problems = []
     for robot, given in external.items():
         agent = loop.agents[robot]
-        control = control_of(agent)
+        control = control_of(loop, robot)
         if given.goal is not None and control is not None:
             reason = control.refusal(given.goal) if loop.engine.alive[robot] else "the robot has no power"
             problems += [f"goals[{agent.names[robot]!r}] is refused: {reason}"] if reason else []

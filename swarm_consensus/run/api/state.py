@@ -67,7 +67,7 @@ def state_of(loop: TickLoop, outputs: Sequence[TickOutput | None]) -> SwarmState
     """Return the state between two ticks, given the robots' outputs of the last one."""
     engine, truth = loop.engine, loop.engine.world.truth()
     commands = [STOP if each is None else each.command for each in outputs]
-    controls = [control_of(agent) for agent in loop.agents]
+    controls = [control_of(loop, robot) for robot in range(len(loop.agents))]
     return SwarmState(
         time=engine.time,
         names=tuple([robot.name for robot in engine.robots]),

@@ -176,7 +176,7 @@ def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
             continue
         if not fence.intersects(end.start):
             continue  # the start is at fault, and is reported elsewhere
-        bends = f", and {2 * needed:.2f} m in its bends" * (halves[end.model] < needed)
+        bends = f", and {2 * needed:.2f} m in its bends" if halves[end.model] < needed else ""
         wide = f"no path that is {2 * halves[end.model]:.2f} m wide{bends}, as a {end.vehicle} needs"
         wide += "; move the goal or widen a passage"
         if all(part.distance(end.start) > end.model.reach + needed - start_gap(end.model) for part in near):

@@ -46,7 +46,8 @@ def label_problems(path: str, labels: Iterable[str], names: Sequence[str]) -> It
 def point_problems(path: str, point: Sequence[float], spatial: bool = False) -> Iterator[str]:
     """Report a point that is not [x, y], nor [x, y, z] if it may be `spatial`."""
     if len(point) not in (2, 2 + spatial):
-        yield f"{path} has {len(point)} numbers, must be [x, y]{' or [x, y, z]' * spatial}"
+        forms = "[x, y] or [x, y, z]" if spatial else "[x, y]"
+        yield f"{path} has {len(point)} numbers, must be {forms}"
 
 
 def position_problems(path: str, point: Sequence[float], spatial: bool = False) -> Iterator[str]:

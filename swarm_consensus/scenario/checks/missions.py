@@ -195,7 +195,8 @@ def _field_problems(scenario: Scenario) -> Iterator[str]:
             yield f"mission.{name} is missing: {mission.behaviour} needs it ({meaning})"
     for name in sorted(given - ANY - READS.get(mission.behaviour, given)):
         readers = " or ".join(sorted(reader for reader, read in READS.items() if name in read and reader != "external"))
-        readers += " or a behaviour of your own" * (name == "options")
+        if name == "options":
+            readers += " or a behaviour of your own"
         yield (
             f"mission.{name} is given, but {mission.behaviour} does not use it; remove it, or set behaviour to "
             f"{readers}"
@@ -344,8 +345,10 @@ def formation_problems(scenario: Scenario) -> Iterator[str]:
     robots = {name: entry for name, entry in robots.items() if is_worker(mission, name)}
     for path, slots in shapes_of(mission):
         if not 1 <= len(slots) <= len(robots):
-            roles = [f"the leader, {leader!r}"] * (leader is not None) + [f"the base, {base!r}"] * (base is not None)
-            roles += ["the relays"] * bool(mission.relays)
+            named = {"leader": leader, "base": base}
+            roles = [f"the {role}, {name!r}" for role, name in named.items() if name is not None]
+            if mission.relays:
+                roles.append("the relays")
             beside = f" besides {' and '.join(roles)}" if roles else ""
             many = f"{len(slots)} slots for {len(robots)} robots{beside}"
             yield f"{path} has {many}, must have at least one, and at most one per robot"

@@ -81,7 +81,7 @@ def chosen_level(building: MapEntry, spec: MapFile) -> tuple[str, list[str]]:
     name = level_name(building, MapEntry(spec.level, building.path, "--level"))
     others = [each for each in building["levels"].by_name() if each != name]
     note = f"not supported: further levels, {spell(others)}; to use one instead of {spell(name)}, pass --level"
-    return name, [note] * bool(others)
+    return name, [note] if others else []
 
 
 def level_shapes(
@@ -196,10 +196,12 @@ def _add_vertices(level: BuildingLevel, into: MapTraffic) -> None:
         point, given = level.point(vertex[0], vertex[1]), vertex[4]
         into.labels[point] = str(index)
         is_charger, is_parking = (parameter(given, key).flag() for key in ("is_charger", "is_parking_spot"))
-        if text := vertex[3].text() or f"vertex_{index}" * (is_charger or is_parking):
+        default = f"vertex_{index}" if is_charger or is_parking else ""
+        if text := vertex[3].text() or default:
             name = names.add(text)
             into.places.append(NamedPlace(name, list(point), parking=is_parking))
-            into.chargers += [name] * is_charger
+            if is_charger:
+                into.chargers.append(name)
             into.counts[f"the name {spell(text)} is taken or not allowed, and becomes {spell(name)}"] += name != text
         _add_mutex(given, shapely.Point(point), into)
         unused |= _unused(given)

@@ -116,7 +116,8 @@ def imported_places(path: Path, docks: Mapping[Any, Any]) -> tuple[str, tuple[st
             if key in dock and not _is_number(dock[key])
         ]
         places.append(_place(name, pose, dock, direction == "backward"))
-    notes += [_DIRECTION] * any(isinstance(dock, dict) and "dock_direction" not in dock for dock in docks.values())
+    if any(isinstance(dock, dict) and "dock_direction" not in dock for dock in docks.values()):
+        notes.append(_DIRECTION)
     if problems:
         raise InputError(problems[:PROBLEMS])
     return write({"places": places}), tuple(notes)

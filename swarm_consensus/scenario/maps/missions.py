@@ -51,7 +51,8 @@ def add_mission(mission: dict[str, Any], into: Features) -> None:
             speed = change
         else:
             into.ignored["mission items"] += 1
-            waypoints += [name] * (item.get("command") in _PLACES)
+            if item.get("command") in _PLACES:
+                waypoints.append(name)
     if waypoints and grounds:
         into.unflyable.append(
             f"{waypoints[0]} is a waypoint, but drones plan their own paths to a survey; delete the waypoints "
@@ -75,7 +76,8 @@ def _speed_settings(field: str, value: Any, into: Features) -> dict[str, Any]:
     if isinstance(value, (int, float)) and _LOWEST <= value <= _HIGHEST:
         return {"speed_m_s": round(value, 2)}
     problem = f"{field} is {spell(value)}, must be from {_LOWEST:g} to {_HIGHEST:g} m/s; set it in QGroundControl"
-    into.unflyable += [problem] * (value is not None and problem not in into.unflyable)
+    if value is not None and problem not in into.unflyable:
+        into.unflyable.append(problem)
     return {}
 
 

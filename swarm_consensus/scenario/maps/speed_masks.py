@@ -52,7 +52,7 @@ def speed_zones(
         if (areas := _fitted(grid, levels, ratio, tolerance, free, room)) is not None:
             break
     if attempt or grid.cell > cell:
-        lowered = f", and limits are lowered by up to {100.0 - 100.0 / ratio:.0f} %" * (attempt > 0)
+        lowered = f", and limits are lowered by up to {100.0 - 100.0 / ratio:.0f} %" if attempt else ""
         notes.append(f"{path.name}: to fit a world, slow areas grow by about {tolerance + grid.cell:.2g} m{lowered}")
     if not areas:
         repair = "check its mode, origin and negate, and --speed-base and --speed-multiplier"

@@ -38,7 +38,8 @@ def traffic_sections(
     fence = fence if fence.area else site.fence
     places = [place for place in traffic.places if shapely.contains_xy(fence, *place.at_m)]
     traffic.counts["not imported: places outside the geofence"] += len(traffic.places) - len(places)
-    notes += ["robots obey the rules of the graph's edges, but plan their own paths"] * bool(traffic.lanes)
+    if traffic.lanes:
+        notes.append("robots obey the rules of the graph's edges, but plan their own paths")
     chargers = [place.name for place in places if place.name in traffic.chargers]
     places = _unreplaced(places, own, "places", notes)
     room = max(MOST_PLACES - len(listed(own.get("places"))), 0)
@@ -48,7 +49,8 @@ def traffic_sections(
     sections = {"zones": zones, "places": places[:room], "docks": _docks(chargers, own, traffic)}
     counted = traffic.notes
     notes += map(shortened, counted[:PROBLEMS])
-    notes += [f"{len(counted) - PROBLEMS:,} further notes are left out"] * (len(counted) > PROBLEMS)
+    if len(counted) > PROBLEMS:
+        notes.append(f"{len(counted) - PROBLEMS:,} further notes are left out")
     return {key: msgspec.to_builtins(entries) for key, entries in sections.items() if entries}
 
 

@@ -195,8 +195,8 @@ def map_sections(spec: MapFile, origin: Origin | None, own: Mapping[str, Any]) -
     bounds, obstacles = _geometry(site, path)
     obstacles = [msgspec.structs.replace(each, known=spec.known or each.keep_out) for each in obstacles]
     sections = {"bounds_m": bounds, "obstacles": obstacles, "origin": site.origin}
-    sections["floor_plan"] = str(path.absolute()) * site.is_image
-    unused = ["its surveys are left out; `swarm import` makes tasks of them"] * bool(site.fields)
+    sections["floor_plan"] = str(path.absolute()) if site.is_image else ""
+    unused = ["its surveys are left out; `swarm import` makes tasks of them"] if site.fields else []
     if site.unflyable:
         unused = ["its mission is left out; `swarm import` says why it cannot be flown"]
     notes = [*site.notes, *unused]

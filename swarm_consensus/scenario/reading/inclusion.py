@@ -120,4 +120,10 @@ def missing_file(key: str, name: str, path: Path) -> str:
 
 def _in_keys(sentence: str) -> str:
     """Replace the options of ``swarm import`` in a sentence by the keys of a world file."""
-    return _OPTION.sub(lambda it: "set " * bool(it[1]) + _KEYS[it[2]] + f": [{it[3]}, {it[4]}]" * bool(it[3]), sentence)
+    return _OPTION.sub(_as_key, sentence)
+
+
+def _as_key(option: re.Match[str]) -> str:
+    verb, name, x, y = option.groups()
+    key = f"set {_KEYS[name]}" if verb else _KEYS[name]
+    return f"{key}: [{x}, {y}]" if x else key

@@ -20,7 +20,6 @@ from swarm_consensus.scenario.extensions import completed
 from swarm_consensus.scenario.limits import PROBLEMS, shortened
 from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.reading.footprints import convert_footprints
-from swarm_consensus.scenario.reading.inclusion import with_map
 from swarm_consensus.scenario.reading.migration import migrated, safer_if_new, with_cautious_presets
 from swarm_consensus.scenario.reading.stored import STAMP, Purpose, advise, review, warn
 from swarm_consensus.scenario.syntax.commas import decimal_commas
@@ -211,6 +210,8 @@ def _draft_of(content: Any, folder: Path) -> _Draft:
     problems += _take_built_in_keys(content) + convert_footprints(content)
     unread, map_places = [], range(0)
     if isinstance(content, dict) and (given := content.pop("map", None)) is not None:
+        from swarm_consensus.scenario.reading.inclusion import with_map  # noqa: PLC0415 - a robot's copy has no map
+
         try:
             own, content = content.get("places", []), with_map(content, given, folder)
             map_places = range(len(own), len(content.get("places", []))) if isinstance(own, list) else map_places
