@@ -12,10 +12,11 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.run import settings
 from swarm_consensus.run.options import MOST_SEEDS
 from swarm_consensus.run.sweep import sweep
-from swarm_consensus.scenario import Scenario, places, roster
+from swarm_consensus.scenario import Scenario, roster
 from swarm_consensus.scenario.checks import check, missions
-from swarm_consensus.scenario.limits import PROBLEMS
+from swarm_consensus.scenario.limits import MOST_PLACES, PROBLEMS
 from swarm_consensus.scenario.reading.refit import with_robots
+from swarm_consensus.scenario.syntax import references
 
 SQUARE = [[0, 0], [4, 0], [4, 4], [0, 4]]
 ROVER = {"name": "a", "vehicle": "rover", "position_m": [0, 0]}
@@ -115,12 +116,12 @@ def test_robots_are_counted_without_naming_them(monkeypatch: pytest.MonkeyPatch)
         with_robots(scenario, 100_000_000)
 
 
-@pytest.mark.parametrize(("known", "searches"), [(places.MOST_PLACES, PROBLEMS), (places.MOST_PLACES + 1, 0)])
+@pytest.mark.parametrize(("known", "searches"), [(MOST_PLACES, PROBLEMS), (MOST_PLACES + 1, 0)])
 def test_searches_for_similar_places_are_bounded(known: int, searches: int, monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[str] = []
-    monkeypatch.setattr(places, "get_close_matches", lambda name, *_: asked.append(name) or [])
+    monkeypatch.setattr(references, "get_close_matches", lambda name, *_: asked.append(name) or [])
     docks = [{"place": "unknown"} for _ in range(2 * PROBLEMS)]
-    assert len(places.locate({"places": [{"name": f"p{i}"} for i in range(known)], "docks": docks})) == len(docks)
+    assert len(references.locate({"places": [{"name": f"p{i}"} for i in range(known)], "docks": docks})) == len(docks)
     assert len(asked) == searches
 
 

@@ -42,7 +42,7 @@ def velocities_by_robot(velocities: Any, names: Sequence[str]) -> dict[int, Sequ
 
 def external_inputs(commands: Any, plans: Any, goals: Any, loop: TickLoop) -> dict[int, ExternalInput]:
     """Return the external inputs by robot index; raise `InputError` if one is malformed or not enabled."""
-    agents, names = loop.agents, [robot.name for robot in loop.engine.robots]
+    names = [robot.name for robot in loop.engine.robots]
     moves = _table(commands, "commands", names, (4,), _COMMAND)
     paths = {i: _path(each, f"plans[{names[i]!r}]") for i, each in _by_robot(plans, "plans", names).items()}
     places = {i: _goal(each, f"goals[{names[i]!r}]") for i, each in _by_robot(goals, "goals", names).items()}
