@@ -10,8 +10,8 @@ from campaign.draft import rectangle
 from experiments.rectangles import BLIND
 
 from swarm_consensus import Simulation
+from swarm_consensus.evaluation.assumptions import AssumptionJudge
 from swarm_consensus.evaluation.breaches import Breach, BreachLog
-from swarm_consensus.rovers.judges.assumptions import VehicleAssumptions
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.physics.world import Truth
@@ -37,12 +37,15 @@ def broken(**keys):
 
 def found_in(world, positions, velocities, **fields):
     """Return the assumptions that one tick without commands breaks."""
-    scenario, log, count = parse(json.dumps(world), "world"), BreachLog(), len(positions)
+    scenario, count = parse(json.dumps(world), "world"), len(positions)
     level = np.tile([0.0, 0.0, 0.0, 1.0], (count, 1))
     truth = Truth(np.array(positions, float), level, np.array(velocities, float), np.zeros((count, 3)))
-    record = TickRecord(0, 0.0, truth, (), np.zeros((count, 4)), np.ones(count, bool), (), (), {}, **fields)
-    VehicleAssumptions(scenario, place(scenario, np.random.default_rng(0)), log).look(record)
-    return [each.assumption for each in log.firsts(0.0)]
+    record = TickRecord(
+        0, 0.0, truth, (), np.zeros((count, 4)), np.ones(count, bool), (), (None,) * count, {}, **fields
+    )
+    judge = AssumptionJudge(scenario, place(scenario, np.random.default_rng(0)), lambda *_: None)
+    judge.look(record)
+    return [each.assumption for each in judge.breaches()]
 
 
 def test_a_rectangle_that_follows_its_model_breaks_nothing():
