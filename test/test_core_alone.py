@@ -17,7 +17,7 @@ from swarm_consensus.scenario.extensions import EXTENSIONS
 # The extensions' packages and rules, and the modules of lower layers that serve only them.
 OF_AN_EXTENSION = re.compile(
     rf"swarm_consensus\.(({'|'.join(EXTENSIONS)})\b|safety\.rules\.|simulation\.autopilots|vehicles\.(mavlink|drag)"
-    r"|.*(scan|terrain|nav2|access_point|passage|zone|sortie|rectangles|usable_places))"
+    r"|.*(scanner|scan_|terrain|nav2|access_point|passage|zone|sortie|rectangles|usable_places))"
 )
 SIMULATE = """
 import sys

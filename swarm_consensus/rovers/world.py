@@ -15,14 +15,12 @@ from swarm_consensus.rovers.site.places import SLACK, corridor_of
 from swarm_consensus.rovers.site.teammates import teammates_of
 from swarm_consensus.rovers.site.zones import zones_of
 from swarm_consensus.safety.clearances import uses_passages
-from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario
 from swarm_consensus.scenario.configuration import count_founders, place_for
 from swarm_consensus.scenario.extensions import CheckRow, WorldCheck, WorldExtension
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.wall_room import WallRoom
 from swarm_consensus.utilities.arrays import Array
 
 
@@ -39,9 +37,6 @@ class RoverWorld(WorldExtension):
         CheckRow.DEAD_SPOTS: dead_spots.dead_spot_warnings,
         CheckRow.STATION_NOTES: places.station_notes,
     }
-
-    def wall_room(self, config: SafetyConfig) -> WallRoom:
-        return footprints.PassageRoom(config)
 
     def configured(
         self, scenario: Scenario, members: Sequence[PlacedRobot], configs: Sequence[AgentConfig]

@@ -20,10 +20,8 @@ from swarm_consensus.scenario.partly import Unread
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.config import AgentConfig
-    from swarm_consensus.safety.config import SafetyConfig
     from swarm_consensus.safety.rules.flight.terrain import Terrain
     from swarm_consensus.scenario.placement import PlacedRobot
-    from swarm_consensus.scenario.wall_room import WallRoom
 
 WorldCheck: TypeAlias = Callable[..., Iterable[str]]
 """Takes a scenario and the further arguments of its row, and yields sentences."""
@@ -75,10 +73,6 @@ class WorldExtension:
         """Return the ground, if the extension makes it uneven."""
         return None
 
-    def wall_room(self, config: SafetyConfig) -> WallRoom | None:
-        """Return the room that a robot needs between walls, if the extension changes it."""
-        return None
-
     def configured(
         self, scenario: Scenario, members: Sequence[PlacedRobot], configs: Sequence[AgentConfig]
     ) -> Sequence[AgentConfig]:
@@ -86,12 +80,9 @@ class WorldExtension:
         return configs
 
 
-def _has_scanners(scenario: Scenario) -> bool:
-    return any(vehicle.scanner is not None for vehicle in scenario.vehicles.values())  # no preset has one
-
-
 def _needs_scanners(scenario: Scenario) -> bool:
-    return _has_scanners(scenario) or scenario.people is not None
+    has_scanners = any(vehicle.scanner is not None for vehicle in scenario.vehicles.values())  # no preset has one
+    return has_scanners or scenario.people is not None
 
 
 def _needs_flight(scenario: Scenario) -> bool:
@@ -113,7 +104,6 @@ def _needs_rovers(scenario: Scenario) -> bool:
         bool(scenario.places or scenario.zones or scenario.doors or scenario.radio.access_points_m)
         or scenario.control.separation == "scanner"
         or scenario.mission.behaviour == "tasks"  # links may hold deliveries back
-        or _has_scanners(scenario)  # they widen the passages that a robot needs
         or any(vehicle.footprint_m is not None for vehicle in scenario.vehicles.values())
         or any(model.footprint is not None for model in _presets_of(scenario))
     )

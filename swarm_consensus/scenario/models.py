@@ -6,10 +6,12 @@ import math
 from dataclasses import replace
 from functools import lru_cache
 
+import numpy as np
 from msgspec.structs import asdict
 
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
+from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.safety.vehicle import LEASH, ScannerModel, VehicleModel
 from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Sensors, Vehicle
 from swarm_consensus.scenario.partly import Unread
@@ -96,6 +98,14 @@ def _scanner(scanner: Scanner) -> ScannerModel:
     model = replace(base, **{name: value for name, value in given.items() if value is not None and hasattr(base, name)})
     timeout = scanner.timeout_s or max(0.5, 3.0 / model.rate)
     return replace(model, field_of_view=min(model.field_of_view, math.tau), timeout=timeout)
+
+
+def blank_scan(scanner: ScannerModel) -> Scan:
+    """Return a scan that has the beams of a scanner, and no pose or ranges."""
+    view = scanner.field_of_view
+    is_cloud = scanner.cloud_heights is not None  # its beams are the centres of equal sectors
+    step = view / (scanner.beams if view >= math.tau or is_cloud else scanner.beams - 1)
+    return Scan(0, 0.0, np.zeros(scanner.beams), angle_min=0.5 * (step * is_cloud - view), angle_increment=step)
 
 
 def lands(model: VehicleModel) -> bool:

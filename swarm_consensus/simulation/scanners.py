@@ -24,13 +24,12 @@ from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.rules.scans.scan import MOST_BEAMS, Scan, masked_beams
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
-from swarm_consensus.scenario.models import scanners_of
+from swarm_consensus.scenario.models import blank_scan, scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.rays import Fan, Indices
 from swarm_consensus.simulation.scene import Scene
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.vehicles.scanners.blank_scan import blank_scan
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
 from swarm_consensus.vehicles.scanners.reader import ScanReader
 

@@ -22,9 +22,8 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.access_points import access_points_of, are_covered, radios_at
 from swarm_consensus.scenario.checks.fields import point_problems
 from swarm_consensus.scenario.checks.robots import LIKELY
-from swarm_consensus.scenario.models import model_of, scanners_of
+from swarm_consensus.scenario.models import blank_scan, model_of, scanners_of
 from swarm_consensus.scenario.roster import names_of
-from swarm_consensus.vehicles.scanners.blank_scan import blank_scan
 
 MOST_SHAPES = 4  # each costs one pass over a scan
 _LEAST_GAP = 0.5  # m to the nearest hiding place in open space, below which a robot would only creep

@@ -1,19 +1,14 @@
-"""Checks of rectangular rovers, and the room that they and robots with scanners need between walls."""
+"""Checks of rectangular rovers."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator
 
-from swarm_consensus.motion.planning.passage import clearances, passage_width, planning_walls, scan_margin
-from swarm_consensus.safety.clearances import uses_passages
-from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.wall_room import WallRoom
 
 
 def odometry_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:
@@ -31,34 +26,3 @@ def odometry_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[s
             f"localisation_m, {model.uncertainty:g} m; set vehicles.{entry.vehicle}.localisation_m to "
             f"[{math.ceil(round(100.0 * error, 4)) / 100.0:g}, 0]"
         )
-
-
-class PassageRoom(WallRoom):
-    """The room of a robot that may have a footprint or scanners, as its path planner computes it."""
-
-    def scan_margin(self) -> float:
-        return scan_margin(self.config)
-
-    def passage_width(self) -> float:
-        return passage_width(self.config)
-
-    def turning(self) -> float:
-        return clearances(self.config).turning
-
-    def planning_walls(self) -> tuple[Prism, ...]:
-        return planning_walls(self.config)
-
-    def remark(self) -> str:
-        return _rectangle_remark(self.config)
-
-
-def _rectangle_remark(config: SafetyConfig) -> str:
-    """Return the end of the sentence about passages."""
-    if config.vehicle.footprint is None:
-        return ""
-    if uses_passages(config):
-        error = f"at a position error of {config.vehicle.uncertainty:g} m (localisation_m)"
-        return f" and straight, {error}; it turns where a circle of {2.0 * clearances(config).turning:.2f} m is free"
-    if config.senses_walls:
-        return "; its bounding circle counts, because its links keep line of sight past unmapped walls"
-    return "; its bounding circle counts, because the rectangle with its margins and min_range_m is no narrower"

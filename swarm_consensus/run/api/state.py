@@ -14,10 +14,10 @@ from swarm_consensus.robot.messages import STOP, Status, TickOutput
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.run.api.external import control_of
 from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.safety.rules.scans.scan import Scan
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.scans.scan import Scan
     from swarm_consensus.systems.external.public import GoalProgress
 
 

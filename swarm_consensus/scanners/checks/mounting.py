@@ -18,11 +18,10 @@ from swarm_consensus.scenario.checks.fields import angle_problems
 from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.checks.vehicles import rounded_down, rounded_up
 from swarm_consensus.scenario.limits import MOST_SCANNERS
-from swarm_consensus.scenario.models import model_of, pace_of, scanners_of
+from swarm_consensus.scenario.models import blank_scan, model_of, pace_of, scanners_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import prisms, solids, start_gap
 from swarm_consensus.utilities.arrays import Array
-from swarm_consensus.vehicles.scanners.blank_scan import blank_scan
 
 _SAMPLES = 4000  # of the free space
 _STRIDE = 0.1  # m of free space beyond its clearance, without which a vehicle hardly moves

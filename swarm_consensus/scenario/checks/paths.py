@@ -10,18 +10,17 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.free_space import free_parts
+from swarm_consensus.motion.planning.passage import clearances, passage_width, planning_walls
 from swarm_consensus.safety.clearances import wall_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Obstacle, Robot, Scenario, Sensors
 from swarm_consensus.scenario.configuration import peer_of
-from swarm_consensus.scenario.extensions import extensions_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids, start_gap
 from swarm_consensus.scenario.roster import is_located, names_of
-from swarm_consensus.scenario.wall_room import WallRoom
 from swarm_consensus.scenario.world import top_of
 
 POCKET = 1e-3  # share of a spawn area; a smaller enclosed part is a corner between obstacles, not a room
@@ -29,7 +28,7 @@ _OBSTACLE = re.compile(r"obstacles\[(\d+)\](\.(?=known))?")
 
 
 class SiteConfig(SafetyConfig):
-    """What a `WallRoom` reads of a configuration. Unlike the whole, it needs no start positions."""
+    """What `motion.planning.passage` reads of a configuration. Unlike the whole, it needs no start positions."""
 
     def __init__(self, scenario: Scenario, model: VehicleModel) -> None:
         models = [model_of(scenario, entry.vehicle) for entry in scenario.robots for _ in names_of(entry)]
@@ -41,29 +40,22 @@ class SiteConfig(SafetyConfig):
         self.blocking = self.walls if self.walls_block else ()
 
 
-def wall_room(scenario: Scenario, model: VehicleModel) -> WallRoom:
-    """Return the room that one of a world's vehicles needs between its walls."""
-    config = SiteConfig(scenario, model)
-    changed = [extension.wall_room(config) for extension in extensions_of(scenario)]
-    return next(filter(None, changed), WallRoom(config))
-
-
 def half_width(scenario: Scenario, model: VehicleModel) -> float:
     """Return the distance that a vehicle keeps from solid walls, m. It may start nearer, at `start_gap`."""
-    return 0.5 * wall_room(scenario, model).passage_width()
+    return 0.5 * passage_width(SiteConfig(scenario, model))
 
 
 def turning_room(scenario: Scenario, model: VehicleModel) -> float:
     """Return the distance from solid walls at which a vehicle can turn, m: `half_width`, unless it is a rectangle."""
-    return wall_room(scenario, model).turning()
+    return clearances(SiteConfig(scenario, model)).turning
 
 
 def free_regions(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
     """Return the connected components of a vehicle's free space. Obstacles that it can fly over are ignored."""
-    room = wall_room(scenario, model)
-    needed = wall_clearance(room.config)
+    config = SiteConfig(scenario, model)
+    needed = wall_clearance(config)
     ceiling = scenario.altitude_m[1] - model.headroom if model.dims == 3 else 0.0
-    walls = [wall.polygon for wall in room.planning_walls() if wall.height + needed > ceiling]
+    walls = [wall.polygon for wall in planning_walls(config) if wall.height + needed > ceiling]
     return free_parts(walls, fence_corners(scenario.bounds_m), needed)
 
 

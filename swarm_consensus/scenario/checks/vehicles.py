@@ -9,14 +9,15 @@ import numpy as np
 import shapely
 
 from swarm_consensus.errors import nearest
+from swarm_consensus.motion.planning.passage import clearances, passage_width, scan_margin
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
-from swarm_consensus.safety.clearances import wall_clearance
+from swarm_consensus.safety.clearances import uses_passages, wall_clearance
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.safety.wall_margin import SPENT
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
-from swarm_consensus.scenario.checks.paths import wall_room
+from swarm_consensus.scenario.checks.paths import SiteConfig
 from swarm_consensus.scenario.models import CALM, FIELDS, ahead_at, fastest, model_of, speed_of_rest, tracking_for
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import link_length, separation, start_gap
@@ -161,18 +162,29 @@ def speed_warnings(scenario: Scenario) -> Iterator[str]:
                 )
 
 
+def _rectangle_remark(config: SiteConfig) -> str:
+    """Return the end of the sentence about passages."""
+    if config.vehicle.footprint is None:
+        return ""
+    if uses_passages(config):
+        error = f"at a position error of {config.vehicle.uncertainty:g} m (localisation_m)"
+        return f" and straight, {error}; it turns where a circle of {2.0 * clearances(config).turning:.2f} m is free"
+    if config.senses_walls:
+        return "; its bounding circle counts, because its links keep line of sight past unmapped walls"
+    return "; its bounding circle counts, because the rectangle with its margins and min_range_m is no narrower"
+
+
 def consequences(scenario: Scenario) -> Iterator[str]:
     """Yield the distances that follow from the models of vehicles with inertia or a scanner, for ``swarm check``."""
     control = scenario.control
     for name, speed in fastest(scenario).items():
         model = model_of(scenario, name)
-        room = wall_room(scenario, model)
-        width = rounded_up(room.passage_width())
-        margin = room.scan_margin()
+        config = SiteConfig(scenario, model)
+        width, margin = rounded_up(passage_width(config)), scan_margin(config)
         more = f"and {margin:.2f} m more from what its scanner sees, " if margin else ""
-        passage = f"{name}: clearance from walls and the geofence is {wall_clearance(room.config):.2f} m, {more}"
+        passage = f"{name}: clearance from walls and the geofence is {wall_clearance(config):.2f} m, {more}"
         passage += f"so a passage must be {width:.2f} m wide"
-        passage += room.remark()
+        passage += _rectangle_remark(config)
         if not model.trails:
             if model.scanners or model.footprint:
                 yield passage
@@ -191,7 +203,7 @@ def consequences(scenario: Scenario) -> Iterator[str]:
             yield f"{name}: with 'lookahead_m: 0' in its definition, they may be {2.0 * model.lookahead:.2f} m closer"
         yield passage
         if model.on_axle and model.creep_reach < model.tracking:
-            wide = 2.0 * room.turning() + 2.0 * (model.tracking - model.creep_reach) / SPENT
+            wide = 2.0 * clearances(config).turning + 2.0 * (model.tracking - model.creep_reach) / SPENT
             yield f"{name}: it slows to {model.creep_speed:.2f} m/s there; {model.speed:g} m/s need {wide:.2f} m"
         yield f"{name}: longest link between two of them is {link_length(scenario, model, model):.2f} m"
         yield f"{name}: after a failure it may come to rest up to {overrun:.2f} m from its last setpoint"
