@@ -10,14 +10,13 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from swarm_consensus.agreement.raft.messages import Config, Ready, Saved
-from swarm_consensus.network.gossip import FileChunk
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.replay import Mark
 from swarm_consensus.utilities.receipts import Receipt
 
 if TYPE_CHECKING:
     from swarm_consensus.agreement.replica import LogStorage
-    from swarm_consensus.network.gossip import ChunkStore
+    from swarm_consensus.network.gossip import ChunkStore, FileChunk
     from swarm_consensus.network.replay import MarkShelf
     from swarm_consensus.robot.disk import Disk
 
@@ -69,6 +68,8 @@ class _TappedChunks:
         self._tap, self._real = tap, real
 
     def load(self) -> Iterable[FileChunk]:
+        from swarm_consensus.network.gossip import FileChunk  # noqa: PLC0415 - few worlds distribute files
+
         return list(self._tap("chunks.load", list[FileChunk], lambda: list(self._real().load())))
 
     def keep(self, chunk: FileChunk) -> None:
