@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import html
 import io
+import math
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -29,10 +30,10 @@ from swarm_consensus.evaluation.series import SeriesFile
 from swarm_consensus.evaluation.verdict import Verdict, from_json
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.scenario.terrain import band_of
 from swarm_consensus.scenario.world import stop_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.whole_file import replacing
@@ -114,7 +115,7 @@ def connectivity(axes: Axes, series: Series) -> None:
         if text:
             axes.text(begin, 0.98, text, transform=full_height, fontsize=7.5, va="top")
     low, middle, high = spread(series["estimated"])
-    bins = np.arange(0, len(time), -(-len(time) // _BAND_POINTS))
+    bins = np.arange(0, len(time), math.ceil(len(time) / _BAND_POINTS))
     band = np.fmin.reduceat(low, bins), np.fmax.reduceat(high, bins)
     axes.fill_between(time[bins], *band, color=ORANGE, alpha=0.3, linewidth=0, label="range of estimates")
     basis = "recorded" if "label" in series else "true"

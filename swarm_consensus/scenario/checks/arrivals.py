@@ -21,9 +21,9 @@ from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.tangents import pieces_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
-from swarm_consensus.scenario.checks.apart import visit_reach, visit_repair
 from swarm_consensus.scenario.checks.paths import POCKET, free_regions, half_width, start_of, turning_room
 from swarm_consensus.scenario.checks.starts import nearest_parted
+from swarm_consensus.scenario.checks.visits import visit_reach, visit_repair
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, separation, start_gap
 from swarm_consensus.scenario.roster import goal_named, is_worker, led_by, names_of, shapes_of
@@ -176,7 +176,7 @@ def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
             continue
         if not fence.intersects(end.start):
             continue  # the start is at fault, and is reported elsewhere
-        bends = f", and {2 * needed:.2f} m in its bends" * (halves[end.model] < needed)
+        bends = f", and {2 * needed:.2f} m in its bends" if halves[end.model] < needed else ""
         wide = f"no path that is {2 * halves[end.model]:.2f} m wide{bends}, as a {end.vehicle} needs"
         wide += "; move the goal or widen a passage"
         if all(part.distance(end.start) > end.model.reach + needed - start_gap(end.model) for part in near):

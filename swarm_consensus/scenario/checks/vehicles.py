@@ -138,7 +138,8 @@ def _assumed(name: str, vehicle: Vehicle | None, model: VehicleModel) -> Iterato
     """List the omitted values that a real vehicle may not meet, unless it is a preset of unchanged size and speed."""
     if vehicle is not None and (not vehicle.like or vehicle.radius_m or vehicle.footprint_m or vehicle.speed_m_s):
         values = [f"{key} {getattr(model, FIELDS[key]):.3g}" for key in _ASSUMED if getattr(vehicle, key) is None]
-        yield from [f"{name}: assumes {', '.join(values)}; 'swarm calibrate' measures your vehicle"] * bool(values)
+        if values:
+            yield f"{name}: assumes {', '.join(values)}; 'swarm calibrate' measures your vehicle"
 
 
 def speed_warnings(scenario: Scenario) -> Iterator[str]:
@@ -185,7 +186,8 @@ def consequences(scenario: Scenario) -> Iterator[str]:
         passage += f"so a passage must be {width:.2f} m wide"
         passage += _rectangle_remark(config)
         if not model.trails:
-            yield from [passage] * bool(model.scanners or model.footprint)
+            if model.scanners or model.footprint:
+                yield passage
             continue
         apart, braking = separation(model, model), model.stopping(speed)
         head_on = apart + 2.0 * ahead_at(model, speed, control)

@@ -9,9 +9,8 @@ from typing import Any, TypeGuard
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.scenario.checks.places import name_problems
-from swarm_consensus.scenario.limits import PROBLEMS, read_text
-from swarm_consensus.scenario.places import MOST_PLACES
+from swarm_consensus.scenario.checks.site_names import name_problems
+from swarm_consensus.scenario.limits import MOST_PLACES, PROBLEMS, read_text
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.scenario.syntax.text import read, write
 
@@ -117,7 +116,8 @@ def imported_places(path: Path, docks: Mapping[Any, Any]) -> tuple[str, tuple[st
             if key in dock and not _is_number(dock[key])
         ]
         places.append(_place(name, pose, dock, direction == "backward"))
-    notes += [_DIRECTION] * any(isinstance(dock, dict) and "dock_direction" not in dock for dock in docks.values())
+    if any(isinstance(dock, dict) and "dock_direction" not in dock for dock in docks.values()):
+        notes.append(_DIRECTION)
     if problems:
         raise InputError(problems[:PROBLEMS])
     return write({"places": places}), tuple(notes)

@@ -13,7 +13,7 @@ import shapely
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, ZoneSpec
-from swarm_consensus.scenario.limits import PROBLEMS, shortened
+from swarm_consensus.scenario.limits import MOST_CORNERS, MOST_PLACES, MOST_ZONES, PROBLEMS, shortened
 from swarm_consensus.scenario.maps.formats import read_mask
 from swarm_consensus.scenario.maps.geographic import own_fence
 from swarm_consensus.scenario.maps.lanes import lane_zones
@@ -22,9 +22,7 @@ from swarm_consensus.scenario.maps.missions import listed, mapping
 from swarm_consensus.scenario.maps.outlines import Outline
 from swarm_consensus.scenario.maps.speed_masks import speed_zones
 from swarm_consensus.scenario.maps.traffic import MapTraffic, UniqueNames
-from swarm_consensus.scenario.places import MOST_PLACES
 from swarm_consensus.scenario.syntax.form import spell
-from swarm_consensus.scenario.zones import MOST_CORNERS, MOST_ZONES
 
 _LEAST = 1e-3  # m² of a zone within the geofence
 
@@ -40,7 +38,8 @@ def traffic_sections(
     fence = fence if fence.area else site.fence
     places = [place for place in traffic.places if shapely.contains_xy(fence, *place.at_m)]
     traffic.counts["not imported: places outside the geofence"] += len(traffic.places) - len(places)
-    notes += ["robots obey the rules of the graph's edges, but plan their own paths"] * bool(traffic.lanes)
+    if traffic.lanes:
+        notes.append("robots obey the rules of the graph's edges, but plan their own paths")
     chargers = [place.name for place in places if place.name in traffic.chargers]
     places = _unreplaced(places, own, "places", notes)
     room = max(MOST_PLACES - len(listed(own.get("places"))), 0)
@@ -50,7 +49,8 @@ def traffic_sections(
     sections = {"zones": zones, "places": places[:room], "docks": _docks(chargers, own, traffic)}
     counted = traffic.notes
     notes += map(shortened, counted[:PROBLEMS])
-    notes += [f"{len(counted) - PROBLEMS:,} further notes are left out"] * (len(counted) > PROBLEMS)
+    if len(counted) > PROBLEMS:
+        notes.append(f"{len(counted) - PROBLEMS:,} further notes are left out")
     return {key: msgspec.to_builtins(entries) for key, entries in sections.items() if entries}
 
 
