@@ -26,6 +26,8 @@ LAYERS = [
     {"scenario", "vehicles"},
     {"simulation"},
     {"evaluation"},
+    {"scanners", "flight"},
+    {"rovers", "territories"},
     {"systems"},
     {"run"},
     {"ground_station", "flight_record"},

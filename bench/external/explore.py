@@ -37,7 +37,7 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run_record import RunRecord
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.maps.occupancy import read_cells
 from swarm_consensus.scenario.maps.outlines import polygons_of, without_holes

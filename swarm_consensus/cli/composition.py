@@ -34,7 +34,7 @@ def _tables(agent: Agent) -> tuple[str, ...]:
         _line("stops", robot.stops.rows),
         _line("sources of motion", [source.source for source in robot.intents.sources]),
         _line("shaping steps", robot.guidance.steps.rows),
-        _line("rules of the shield", [rule.row for rule in robot.shield.filter.rules]),
+        _line("rules of the shield", [rule.row for rule in robot.rules.rules]),
         _line("corrections of the command", robot.tracking.corrections.rows),
     )
 

@@ -8,7 +8,7 @@ from typing import Final
 from swarm_consensus.flight.landing import LANDING_PATIENCE_S
 from swarm_consensus.robot.vehicle import CLIMB, SINK, SINKING
 from swarm_consensus.safety.ground import ground_at
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 

@@ -7,7 +7,7 @@ from typing import Final
 
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.vehicle import SINK
-from swarm_consensus.safety.rules.flight.terrain import SPARE, GroundRule
+from swarm_consensus.safety.rules.flight.terrain import SPARE, HeightLimits
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
@@ -24,7 +24,7 @@ def look_ahead(vehicle: VehicleModel, speed: float) -> float:
     return float(vehicle.stopping(speed)) + _AHEAD_S * speed
 
 
-def over_ground(rule: GroundRule, vehicle: VehicleModel, own: RobotPlace, velocity: Vector, limit: float) -> Vector:
+def over_ground(rule: HeightLimits, vehicle: VehicleModel, own: RobotPlace, velocity: Vector, limit: float) -> Vector:
     """Return a preferred velocity with the climb or descent that the ground ahead requires, within `limit`; m/s."""
     if rule.lands:
         return velocity

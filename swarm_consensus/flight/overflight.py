@@ -38,7 +38,7 @@ class FlightManoeuvres(Manoeuvres):
         if self.config.vehicle.trails:
             corner = _on_the_descent(position, corner, goal)
         geofence = self.geofence
-        if geofence is None or geofence.ground_rule is None:
+        if geofence is None or geofence.height_limits is None:
             return corner
         x, y, z = corner.tolist()
         return np.array((x, y, geofence.above_ground(x, y, z)))

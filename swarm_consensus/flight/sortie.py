@@ -68,9 +68,9 @@ class SortieControl(Extension):
         self._pad = life.pad
         self._flies = life.flies
         self._speed: float = config.roster[config.index].speed
-        terrain = robot.shield.filter.find(TerrainRule)
+        terrain = robot.rules.find(TerrainRule)
         if terrain is not None:
-            robot.geofence.mind(terrain.ground)
+            robot.geofence.limit_heights(terrain.ground)
             robot.guidance.steps.add(ShapingStep.UNEVEN_GROUND, self._follow_ground)
         times = FlightTimes(config.vehicle, self._speed, life.pad.top, config.terrain)
         self._endurance = Endurance(config.battery_reserve or 0.0, times)
@@ -286,7 +286,7 @@ class SortieControl(Extension):
         return self._flies and min(z, tail[2]) < self._geofence.bottom(x, y)
 
     def _follow_ground(self, proposal: Proposal) -> None:
-        ground, here = self._geofence.ground_rule, self._shield.peers.here
+        ground, here = self._geofence.height_limits, self._shield.peers.here
         assert ground is not None
         proposal.velocity = over_ground(ground, self._config.vehicle, here, proposal.velocity, self._speed)
 

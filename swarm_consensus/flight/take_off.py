@@ -55,5 +55,5 @@ class TakeOffCheck:
 
     def is_below_floor(self, altitude: float) -> bool:
         """Return whether an altitude, m, is too near the terrain for the drone to move horizontally from its place."""
-        rule, (x, y, _) = self._geofence.ground_rule, self._shield.setpoint
+        rule, (x, y, _) = self._geofence.height_limits, self._shield.setpoint
         return rule is not None and altitude < rule.limits(x, y, x, y)[0]

@@ -9,7 +9,7 @@ from typing import ClassVar
 from swarm_consensus.flight.checks import sortie, stacking, terrain
 from swarm_consensus.flight.site.terrain import terrain_in, with_bases
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.extensions import CheckRow, WorldCheck, WorldExtension
 from swarm_consensus.scenario.placement import PlacedRobot

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from msgspec import Raw, structs
 
@@ -22,6 +22,9 @@ from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.life.local_orders import LocalOrder
 from swarm_consensus.robot.messages import Goal, TickInput, TickOutput
 from swarm_consensus.robot.plugins.component import Subscriber, Switch
+
+if TYPE_CHECKING:
+    from swarm_consensus.rovers.site_switch import SiteSwitch
 
 _Result = TypeVar("_Result")
 _NOTHING = Raw(encode(None))
@@ -76,7 +79,11 @@ class RecordedAgent(Agent):
         except BaseException:
             sink.close(False, True)
             raise
-        self._site = None if self.parts.context is None else self.parts.context.site
+        self._site: SiteSwitch | None = None
+        if config.takes_updates:
+            from swarm_consensus.rovers.site_extension import site_switch_of  # noqa: PLC0415 - few robots have one
+
+            self._site = site_switch_of(self.parts)
         self._noted_site: AgentConfig | None = None  # None for the site that it was started with
         if self.takes_commands:
             from swarm_consensus.systems.external.public import ExternalControl  # noqa: PLC0415 - few robots have it

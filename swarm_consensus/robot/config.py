@@ -18,10 +18,10 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.rovers.destination import Destination
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
-    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-    from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
+    from swarm_consensus.robot.destination import Destination
+    from swarm_consensus.safety.settings.corridor import ApproachCorridor
+    from swarm_consensus.safety.settings.teammates import TeammateModel
+    from swarm_consensus.safety.settings.terrain import Terrain
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,7 +15,7 @@ from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.rovers.destination import Destination
+    from swarm_consensus.robot.destination import Destination
 
 
 class ControllerAction(Enum):

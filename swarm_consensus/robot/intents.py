@@ -21,7 +21,7 @@ from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.rovers.destination import Destination
+    from swarm_consensus.robot.destination import Destination
 
 Steer: TypeAlias = Callable[[Situation], Override | None]
 

@@ -11,7 +11,7 @@ from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Hold
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+    from swarm_consensus.safety.settings.corridor import ApproachCorridor
 
 
 class LawOutput(msgspec.Struct, frozen=True):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.admission.silence_store import SilenceStore
@@ -26,6 +26,7 @@ from swarm_consensus.robot.stop_table import StopCheck
 from swarm_consensus.robot.table import RowTable
 from swarm_consensus.robot.tracking.tracking import VehicleTracking
 from swarm_consensus.safety.clearances import turning_clearance
+from swarm_consensus.safety.rule import RuleRow
 from swarm_consensus.safety.rules import wall_clearance
 from swarm_consensus.safety.shield import Shield
 
@@ -41,8 +42,6 @@ class Parts:
         The input of the present tick.
     obstruction
         What may block the robot until a person has dealt with it, for the status; '' if there is nothing.
-    offered
-        What the extensions offer to systems, by the names of the fields of `RobotContext`.
     """
 
     def __init__(self, config: AgentConfig, secrets: Secrets | None, disk: Disk, shield: type[Shield]) -> None:
@@ -53,7 +52,6 @@ class Parts:
         self.secrets = secrets
         self.given = TickInput(-1, None, ())
         self.obstruction = ""
-        self.offered: dict[str, Any] = {"territories": None}
         self.extensions: list[Extension] = []
         self.stops: RowTable[StopCheck] = RowTable()
         self.intents = Intents()
@@ -66,6 +64,7 @@ class Parts:
         self.neighbours = Neighbours(config, 0, self.planner.map, self.admission.fleet if config.anywhere else None)
         self.silence = SilenceStore(config, self.neighbours.lease, disk)
         self.shield = shield(config, self.neighbours)
+        self.rules = self.shield.filter
         self.tracking = VehicleTracking(config, self.shield)
         self.life = LifeControl(config, self.shield, self.orders, self.geofence, disk, self.systems.errors)
         self.guidance = MotionGuidance(
@@ -100,9 +99,9 @@ class Parts:
             components=self.systems,
             progress=self.guidance.progress,
             fleet=self.admission.fleet,
-            rules=self.shield.filter,
+            territories=cast(Any, self.rules.of_row(RuleRow.TERRITORIES)),  # None if no system `may_part`
             intents=self.intents,
-            **self.offered,
+            parts=(self.rules.rules, self.extensions),
         )
         self.systems.make(self.config.systems, self.context)
         for source in self.systems.sources:

@@ -55,7 +55,8 @@ def status_of(robot: Parts, decision: TickDecision) -> Status:
         status.detail = _COMPUTER
     elif life.state is LifeState.IN_SWARM:
         _report_progress(status, robot)
-    status.speed_rule = _speed_rule(robot)
+    if shield.is_placed:
+        status.speed_rule = _speed_rule(robot)
     for extension in robot.extensions:
         extension.report(status, decision)
     return status
@@ -78,7 +79,7 @@ def _speed_rule(robot: Parts) -> SpeedRule:
     """Return the rule with the lowest speed limit. Of equal ones, the first in `SpeedRule` counts."""
     found = _NO_RULE
     lowest: float = robot.config.roster[robot.config.index].speed
-    for rule in robot.shield.filter.rules:
+    for rule in robot.rules.rules:
         speed = rule.reported_speed()
         if speed < lowest or (speed == lowest and _RANKS[rule.speed_rule] < _RANKS[found]):
             found = rule.speed_rule

@@ -17,7 +17,7 @@ from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array, Point, Vector
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+    from swarm_consensus.safety.settings.corridor import ApproachCorridor
 
 
 @mypyc_attr(free_list_len=1)

@@ -20,7 +20,7 @@ _HOLDING: Final = 0.05  # m/s or rad/s, up to which a command only holds the pos
 
 class RoverExtension(Extension):
     def __init__(self, robot: Parts) -> None:
-        rule = robot.shield.filter.get(RoverRule)
+        rule = robot.rules.get(RoverRule)
         self._robot = robot
         self._corridor = rule.corridor
         self._body = rule.body

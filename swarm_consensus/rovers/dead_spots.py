@@ -18,8 +18,8 @@ from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.backing_out import FOLLOWING, BackingOut
 from swarm_consensus.safety.reasons import Hold, Reason
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlace
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.utilities.arrays import Array, Vector, spatial
 
 _SEEKING = Hold(Reason.OUT_OF_CONTACT, "returning into radio contact")

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.controller import ControllerAction, ControllerGoal
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.messages import STOP, ControllerReport, ControllerResult, VelocityCommand
@@ -25,7 +26,6 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.rovers.controller_path import ControllerPath, way_to
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.docking import docked_within
 from swarm_consensus.rovers.positioning import commanded
 from swarm_consensus.safety.reasons import Hold, Reason

@@ -14,13 +14,14 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.station_lookout import StationLookout
 from swarm_consensus.rovers.waiting_place import ROOM, centre_line, waiting_place
 from swarm_consensus.rovers.wide_corners import widest_offset
-from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
+from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.utilities.arrays import Array
 
 _EARLY: Final = 7.0  # m before the first place in the queue, from which a robot heads for its own

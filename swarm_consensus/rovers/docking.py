@@ -11,13 +11,14 @@ from msgspec.structs import replace
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.controller import ControllerState
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH, SPEED, ApproachCorridor
+from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH, SPEED
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.utilities.arrays import Array
 
 _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor

@@ -25,7 +25,7 @@ from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.rovers.positioning import UnicycleSteering
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.per_site import PerSite
-from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
+from swarm_consensus.safety.rules.rovers.body.check import SweepCheck
 from swarm_consensus.safety.rules.rovers.body.shape import NOISE, STEERING, distances_to
 
 _SPACING: Final = 0.04  # m between points on mapped walls
@@ -60,7 +60,7 @@ class PassagePilot:
         What has slowed the last command down, or None.
     """
 
-    def __init__(self, config: AgentConfig, rule: BodyRule) -> None:
+    def __init__(self, config: AgentConfig, rule: SweepCheck) -> None:
         self._rule = rule
         self._period = config.period
         self._needs = clearances(config)

@@ -7,6 +7,7 @@ from typing import cast
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.extension import Extension
 from swarm_consensus.robot.parts import Parts
+from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.rovers.site_exit import SiteExit
 from swarm_consensus.rovers.site_switch import SiteSwitch
 
@@ -15,7 +16,6 @@ class SiteExtension(Extension):
     def __init__(self, robot: Parts) -> None:
         self._robot = robot
         self.switch = SiteSwitch(robot.config, robot.shield, robot.radio.world)
-        robot.offered["site"] = self.switch
         robot.intents.add(SiteExit(self.switch, robot.shield, robot.planner, robot.guidance.mission))
 
     def begin(self) -> None:
@@ -33,3 +33,9 @@ class SiteExtension(Extension):
             robot.planner.follow_site()
             robot.guidance.mission.reconfigure()
         robot.systems.follow_site(following.systems, robot.context, is_new_map)
+
+
+def site_switch_of(robot: RobotContext | Parts) -> SiteSwitch | None:
+    """Return a robot's switch; None if its site takes no updates."""
+    extension = robot.find(SiteExtension)
+    return None if extension is None else extension.switch

@@ -15,7 +15,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.rovers.destination import Destination
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.rovers.site_change import SiteChange
 from swarm_consensus.safety.obstacles import Prism, convex_pieces
 from swarm_consensus.safety.shield import Shield

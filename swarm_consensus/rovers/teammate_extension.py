@@ -16,8 +16,8 @@ from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.robot.tracking.tracking import Correction
 from swarm_consensus.rovers.dead_spots import DeadSpotPilot
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.safety.rules.rovers.teammate_rule import TEAMMATES, TeammateRule
 from swarm_consensus.safety.rules.rovers.teammates import pairing, promised_areas
-from swarm_consensus.safety.rules.rovers.teammates.rule import TEAMMATES, TeammateRule
 from swarm_consensus.utilities.arrays import norm, spatial
 
 
@@ -25,7 +25,7 @@ class TeammateExtension(Extension):
     def __init__(self, robot: Parts) -> None:
         guidance = robot.guidance
         self._robot = robot
-        self._rule = robot.shield.filter.get(TeammateRule)
+        self._rule = robot.rules.get(TeammateRule)
         self._pilot = DeadSpotPilot(
             robot.config, self._rule, guidance.progress, robot.planner, guidance.mission, robot.life.orders
         )

@@ -21,6 +21,7 @@ from swarm_consensus.motion.behaviours.common.goal_seeking import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import ControllerResult, VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import whole
@@ -29,7 +30,6 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import VehiclePose
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.destination_queue import DestinationQueue, Onward, Rivals
 from swarm_consensus.rovers.docking import Docking
 from swarm_consensus.rovers.positioning import Positioning, UnicycleSteering, commanded

@@ -9,12 +9,12 @@ from typing import ClassVar
 
 from swarm_consensus.motion.planning.wall_distances import passage_bands
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.rovers.checks import dead_spots, footprints, places, zones
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.site.places import SLACK, corridor_of
 from swarm_consensus.rovers.site.teammates import teammates_of
 from swarm_consensus.rovers.site.zones import zones_of
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
+from swarm_consensus.safety.settings.teammates import TeammateModel
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario
 from swarm_consensus.scenario.configuration import count_founders, place_for

@@ -11,9 +11,9 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
-    from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
-    from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
+    from swarm_consensus.safety.settings.corridor import ApproachCorridor
+    from swarm_consensus.safety.settings.teammates import TeammateModel
+    from swarm_consensus.safety.settings.terrain import Terrain
 
 _LINKED_TRAVEL: Final = 6.0  # m, for which the region around a lost robot is small enough
 

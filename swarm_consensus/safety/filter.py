@@ -12,7 +12,7 @@ from swarm_consensus.safety.limits import Closed
 from swarm_consensus.safety.neighbour_rule import NeighbourRule
 from swarm_consensus.safety.obstacles import FreeSpace
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.rule import ExcessError, Measurement, Rule, SpeedCaps
+from swarm_consensus.safety.rule import ExcessError, Measurement, Rule, RuleRow, SpeedCaps
 from swarm_consensus.safety.wall_rule import WallRule
 
 _Kind = TypeVar("_Kind")
@@ -45,6 +45,10 @@ class SafetyFilter:
             if isinstance(rule, kind):
                 return rule
         return None
+
+    def of_row(self, row: RuleRow) -> Rule | None:
+        """Return the first rule of a row, or None."""
+        return next((rule for rule in self.rules if rule.row is row), None)
 
     def get(self, kind: type[_Kind]) -> _Kind:
         """Return a rule that the robot must have."""

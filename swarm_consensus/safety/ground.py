@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.settings.terrain import Terrain
 
 
 def ground_at(terrain: Terrain | None, x: float, y: float) -> float:

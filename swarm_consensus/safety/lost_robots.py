@@ -16,7 +16,7 @@ from swarm_consensus.safety.vehicle import LIFT
 from swarm_consensus.utilities.arrays import Vector
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.settings.terrain import Terrain
 
 FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
 _NOISE: Final = 0.05  # m

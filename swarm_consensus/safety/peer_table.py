@@ -33,7 +33,7 @@ from swarm_consensus.safety.travel import farthest_travel
 from swarm_consensus.utilities.arrays import Array, Vector
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.sight.links import MappedSight
+    from swarm_consensus.safety.sight.links import MappedSight
 
 
 _NOISE: Final = 0.05  # m
@@ -467,6 +467,6 @@ class PeerTable:
 
 
 def _sight(config: SafetyConfig, peers: PeerTable) -> MappedSight:
-    from swarm_consensus.safety.rules.sight.links import MappedSight  # noqa: PLC0415 - most walls let the radio pass
+    from swarm_consensus.safety.sight.links import MappedSight  # noqa: PLC0415 - most walls let the radio pass
 
     return MappedSight(config, peers)

@@ -33,7 +33,7 @@ class ScannerExtension(Extension):
         config = robot.config
         self._robot = robot
         self._speed: float = config.roster[config.index].speed
-        self._rule = robot.shield.filter.get(ScanRule)
+        self._rule = robot.rules.get(ScanRule)
         self._perception = self._rule.perception
         self._near_zones = NearZoneStore(config, self._perception, robot.disk)
         self._gaze = Gaze(config.vehicle, robot.tracking.yaw)

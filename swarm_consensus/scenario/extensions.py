@@ -20,7 +20,7 @@ from swarm_consensus.scenario.partly import Unread
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.config import AgentConfig
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.settings.terrain import Terrain
     from swarm_consensus.scenario.placement import PlacedRobot
 
 WorldCheck: TypeAlias = Callable[..., Iterable[str]]

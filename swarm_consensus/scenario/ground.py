@@ -16,7 +16,7 @@ from swarm_consensus.scenario.world import USUAL_HEIGHT
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.settings.terrain import Terrain
 
 _ROUNDING = 1e-9  # m, so that a body that rests on the ground is not above its resting height
 

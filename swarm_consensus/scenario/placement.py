@@ -204,7 +204,7 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
     links = (spare >= 0.0) & has_body & has_body[:, None]
     np.fill_diagonal(links, False)
     if scenario.radio.walls == "block":
-        from swarm_consensus.safety.rules.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
+        from swarm_consensus.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
 
         first, second = np.nonzero(np.triu(links))
         kinds = [robot.model for robot in robots]

@@ -37,8 +37,7 @@ class TerritoryExtension(Extension):
         self._robot = robot
         self.territories = Territories(config, robot.neighbours, stored, partial(save_territories, config, robot.disk))
         self.excursions = ExcursionControl(robot, self.territories, sortie)
-        robot.shield.filter.add(self.territories)
-        robot.offered["territories"] = self.territories
+        robot.rules.add(self.territories)
         robot.radio.listeners.append(TerritoryListener(self.territories))
         robot.stops.add(StopRow.PARTING, self._parting)
         robot.intents.add(self)

@@ -58,13 +58,11 @@ class TerritoryShapes:
         """
         config, known, places = self._config, self._neighbours, self._neighbours.places
         gap = 3.0 * _GAP if partly else _GAP  # robots that part together each need room for a territory
-        robots = [
-            _wider(
-                segment_of(places.span(robot).other), known.margins.footprint(robot) + places.rho[robot] * is_lost + gap
-            )
-            for robot in known.placed
-            for is_lost in [robot in known.lost]
-        ]
+
+        def reach(robot: int) -> float:
+            return known.margins.footprint(robot) + (places.rho[robot] if robot in known.lost else 0.0)
+
+        robots = [_wider(segment_of(places.span(robot).other), reach(robot) + gap) for robot in known.placed]
         taken = shapely.union_all([closed.buffer(_SEAM, join_style="mitre"), *robots])
         others = {index: peer.home for index, peer in enumerate(config.roster) if index != config.index and peer.flies}
         pads = [

@@ -17,8 +17,8 @@ from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.rule import Measurement
-from swarm_consensus.safety.rules.sight import Sight, links
 from swarm_consensus.safety.shield import Shield
+from swarm_consensus.safety.sight import Sight, links
 from swarm_consensus.scenario.checks.site import unmapped_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

@@ -18,8 +18,8 @@ from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.liveness import Liveness
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.safety.rules.rovers.teammates.promised_areas import TOPIC, PromisedArea, PromisedAreas
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

@@ -19,9 +19,9 @@ from swarm_consensus.robot.tracking.odometry_checks import DEADMAN_S
 from swarm_consensus.safety.limits import UNSEEN
 from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE, BodyShape, Travel, corners_at
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 from swarm_consensus.safety.rules.rovers.rule import RoverRule
 from swarm_consensus.safety.rules.scans.outline import SCAN
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.simulation.physics.inertia import RoverResponse
 
 FOOTPRINT = (LENGTH, WIDTH)  # m

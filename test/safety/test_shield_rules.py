@@ -16,10 +16,10 @@ from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.rules.scans.people import PeopleLimit
 from swarm_consensus.safety.rules.scans.view import ScanView
-from swarm_consensus.safety.rules.sight import Sight
 from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.safety.shield import STILL
+from swarm_consensus.safety.sight import Sight
 from swarm_consensus.safety.span import RobotPlace, Span
 from swarm_consensus.safety.topology_control import TopologyControl
 

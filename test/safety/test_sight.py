@@ -20,7 +20,7 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit, Limits
 from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import FreeSpace, Prism, convex_pieces
-from swarm_consensus.safety.rules.sight import Sight
+from swarm_consensus.safety.sight import Sight
 from swarm_consensus.safety.tangents import nearest, pieces_of, separating, unit
 
 PERIOD, GAIN = 0.05, 3.0

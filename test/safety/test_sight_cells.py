@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.rules.sight.cells import Points, Row, SightLine, is_clear, rows_of
+from swarm_consensus.safety.sight.cells import Points, Row, SightLine, is_clear, rows_of
 
 MARGIN, ROOM, RADIUS = 0.2, 0.28, 0.072  # m, those of the built-in rover
 LINK = SightLine(

@@ -17,10 +17,10 @@ from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.rules import add_needed_rules
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.safety.rules.rovers.teammates.floor import GAP, TeammateFloor
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlaces, may_be_cleared
 from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
 from swarm_consensus.safety.rules.scans.rule import ScanRule
 from swarm_consensus.safety.scan import Scan
 from swarm_consensus.scenario.configuration import agent_configs

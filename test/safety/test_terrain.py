@@ -11,7 +11,7 @@ from safety.lone_shield import EAST, WEST, LoneShield
 from scipy.interpolate import RegularGridInterpolator
 
 from swarm_consensus.safety.lost_robots import is_grounded
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 
 BOUNDS = [[-40, -40], [40, 40]]
 LEAST = 2.0  # m

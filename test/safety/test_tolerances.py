@@ -13,7 +13,7 @@ from gated_rover import GatedRover
 
 from swarm_consensus.safety.rules.rovers.body.leaving import are_behind
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE, Travel, corners_at
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 
 DISC = {"kind": "rover", "radius_m": 0.3, "speed_m_s": 0.3, "lag_s": 0.1, "braking_m_s2": 0.4, "scanner": {}}
 OPEN = -2.5  # m, x of a place before the aisle

@@ -17,7 +17,7 @@ from test_sight import CLEARANCE, GAIN, MARGIN, PERIOD, cut, keep_in_sight, push
 
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.obstacles import FreeSpace, Prism
-from swarm_consensus.safety.rules.sight import Sight
+from swarm_consensus.safety.sight import Sight
 
 SUNK = 1e-5  # m: at 300 ticks the filter may miss a row by 1e-9 m/s each time, and angles are rounded
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from swarm_consensus.safety.rule import Rule
-from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
+from swarm_consensus.safety.rules.rovers.body.check import SweepCheck
 from swarm_consensus.safety.rules.rovers.speed_limits import SpeedLimits
 
 
 class OnlyCommands(Rule):
-    def __init__(self, check: BodyRule | SpeedLimits) -> None:
+    def __init__(self, check: SweepCheck | SpeedLimits) -> None:
         super().__init__()
         self._check = check
 

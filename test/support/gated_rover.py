@@ -15,10 +15,10 @@ from gate_rules import OnlyCommands
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.gate import CommandGate
-from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
+from swarm_consensus.safety.rules.rovers.body.check import SweepCheck
 from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 from swarm_consensus.safety.scan import Scan, cleaned
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -38,7 +38,7 @@ class GatedRover:
         scenario = parse(json.dumps(self.site.world(vehicle)), "aisle")
         self.config: AgentConfig = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
         self.polygons = [each.polygon_m for each in scenario.obstacles]
-        self.rule = BodyRule(self.config, turning_clearance(self.config), uses_passages=True)
+        self.rule = SweepCheck(self.config, turning_clearance(self.config), uses_passages=True)
         self.gate = CommandGate(self.config, [OnlyCommands(self.rule)])
         self._body = BodyShape(self.config.vehicle, covers_scanners=False)
         self.corridor: ApproachCorridor | None = None

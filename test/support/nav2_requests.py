@@ -17,11 +17,11 @@ from pathlib import Path
 import numpy as np
 from geometry_msgs.msg import Twist
 
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.ros.nav2.action_channel import ActionChannel
 from swarm_consensus.ros.nav2.goals import GoalWriter
 from swarm_consensus.ros.nav2.server_watch import ServerWatch
-from swarm_consensus.rovers.destination import Destination
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 
 START = (-5.0, 0.0)  # m; the rover faces east, along a free line
 PERIOD = 0.05  # s

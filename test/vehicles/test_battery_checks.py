@@ -11,7 +11,7 @@ from swarm_consensus.simulation.autopilots.firmware import Firmware
 from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.battery import ATTEMPTS, TOLERANCE, BatteryGauge
-from swarm_consensus.vehicles.mavlink.parameters import ParameterValue, Rule, Stated, check
+from swarm_consensus.vehicles.mavlink.parameters import ParameterRule, ParameterValue, Stated, check
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import ARM, RESET_BATTERY
 from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
@@ -19,7 +19,7 @@ from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 THRESHOLDS = ("BATT_LOW_VOLT", "BATT_LOW_MAH", "BATT_CRT_VOLT", "BATT_CRT_MAH")
 
 
-def faults(rules: tuple[Rule, ...], values: dict[str, float]) -> list[tuple[str, float | None]]:
+def faults(rules: tuple[ParameterRule, ...], values: dict[str, float]) -> list[tuple[str, float | None]]:
     found = {name: ParameterValue(value, 9) for name, value in values.items()}
     return [(fault.name, fault.repair) for fault in check(rules, found, Stated(1.0, MODEL))]
 

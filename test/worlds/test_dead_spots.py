@@ -11,7 +11,7 @@ from two_halls import OPERATED, arrive, box, until
 from swarm_consensus import Simulation
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.simulation import scanners
 from swarm_consensus.systems.tasks.model.status import TaskStatus

@@ -17,7 +17,7 @@ from swarm_consensus.rovers.checks.places import station_notes
 from swarm_consensus.rovers.docking import _course_error
 from swarm_consensus.safety.reasons import Reason
 from swarm_consensus.safety.rules import uses_passages
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import place

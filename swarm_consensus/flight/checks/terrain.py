@@ -7,7 +7,8 @@ from collections.abc import Iterator, Sequence
 
 from swarm_consensus.flight.site.terrain import is_overflown, relief_under
 from swarm_consensus.safety.obstacles import fence_corners
-from swarm_consensus.safety.rules.flight.terrain import SPARE, GroundRule, Terrain
+from swarm_consensus.safety.rules.flight.terrain import SPARE, HeightLimits
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.scenario import Robot, Scenario, TerrainGrid
 from swarm_consensus.scenario.ground import band_of, terrain_of
 from swarm_consensus.scenario.limits import TERRAIN_POINTS
@@ -93,10 +94,10 @@ def _obstacle_problems(scenario: Scenario, terrain: Terrain) -> Iterator[str]:
             )
 
 
-def rule_of(scenario: Scenario, terrain: Terrain, entry: Robot) -> GroundRule:
+def rule_of(scenario: Scenario, terrain: Terrain, entry: Robot) -> HeightLimits:
     """Return the constraint of an entry's drones."""
     model = model_of(scenario, entry.vehicle)
-    return GroundRule(terrain, model, pace_of(scenario, entry), 1.0 / scenario.control.rate_hz)
+    return HeightLimits(terrain, model, pace_of(scenario, entry), 1.0 / scenario.control.rate_hz)
 
 
 def lowest_altitude(scenario: Scenario, terrain: Terrain, entry: Robot, corners: Sequence[Sequence[float]]) -> float:

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.evaluation.judge import Judge
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.scenario.ground import levelled
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord

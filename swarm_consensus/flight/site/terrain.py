@@ -6,7 +6,7 @@ import math
 
 from msgspec.structs import replace
 
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.world import Obstacle, top_of
 

@@ -8,6 +8,7 @@ from typing import Final
 from msgspec import Raw
 
 from swarm_consensus.network.decoded_frame import DecodedFrame
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.life.control import LifeControl
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.robot.plugins.components import Components
@@ -84,3 +85,8 @@ class Admission:
     def has_left(self, tick: int) -> bool:
         """Return whether the others can do without this robot."""
         return self.leaves is not None
+
+
+def needs_no_majority(config: AgentConfig, neighbours: Neighbours, tick: int) -> bool:
+    """Return whether a member starts unacknowledged, because scanners keep the robots apart and it has waited."""
+    return not neighbours.is_leased and tick >= neighbours.liveness.boot + config.absent_after

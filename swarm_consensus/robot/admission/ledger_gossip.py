@@ -86,7 +86,9 @@ class LedgerGossip:
         if note.digest not in self._contained and note.page < note.pages and note.count <= count:
             self._take_page(sender, note, tick)
         if note.digest == self._digest:
-            self.shared |= int.from_bytes(note.shared, "little") & ~(1 << self._config.index) & (1 << count) - 1
+            everybody = (1 << count) - 1
+            others = everybody & ~(1 << self._config.index)
+            self.shared |= int.from_bytes(note.shared, "little") & others
             return True
         self.offer(tick)
         if note.count < count and (note.count <= self._shortest[0] or tick >= self._shortest[1]):
@@ -131,9 +133,11 @@ class LedgerGossip:
     def payload(self, tick: int, out: bool) -> bytes:
         """Return the note for this tick's frame."""
         count = len(self._ledger.seats)
-        data, page, pages = self._lacked(tick) if tick % 4 < 2 else b"", 0, 0
+        data = self._lacked(tick) if tick % 4 < 2 else b""
+        page = 0
+        pages = 0
         if not data and tick < self._sends_until:
-            pages = -(-len(self._encoded) // PAGE)
+            pages = (len(self._encoded) + PAGE - 1) // PAGE
             # neighbours send different pages, and the stride avoids always skipping the same ones
             page = (tick + tick // (4 * pages) + self._config.index) % pages
             data = self._encoded[page * PAGE : (page + 1) * PAGE]

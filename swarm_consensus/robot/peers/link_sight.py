@@ -27,8 +27,8 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.safety.config import sight_room
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.rules.sight.cells import Points, SightLine, beside, is_clear, rows_of
-from swarm_consensus.safety.rules.sight.links import Attenuation
+from swarm_consensus.safety.sight.cells import Points, SightLine, beside, is_clear, rows_of
+from swarm_consensus.safety.sight.links import Attenuation
 
 TOPIC: Final = "sight"
 _EVERY: Final = 0.25  # s between two messages, and between two readings of the map for a link

@@ -20,7 +20,8 @@ from swarm_consensus.safety.obstacles import Enclosure, FreeSpace
 from swarm_consensus.utilities.arrays import Array, Vector
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.flight.terrain import GroundRule, Terrain
+    from swarm_consensus.safety.rules.flight.terrain import HeightLimits
+    from swarm_consensus.safety.settings.terrain import Terrain
 
 DEEP: Final = 0.3  # m, how far beyond the boundary a returning robot aims
 ANEW: Final = 5.0  # s after which a robot that is still outside picks a new target
@@ -45,11 +46,11 @@ class Geofence:
         self._aim: Array | None = None  # (2,) m
         self._looked = 0  # tick at which the target was picked
         self._terrain: Terrain | None = config.terrain
-        self.ground_rule: GroundRule | None = None
+        self.height_limits: HeightLimits | None = None
 
-    def mind(self, ground: GroundRule | None) -> None:
+    def limit_heights(self, ground: HeightLimits | None) -> None:
         """Take the shield's constraint for uneven ground, so that `level_at` agrees with it."""
-        self.ground_rule = ground
+        self.height_limits = ground
 
     def follow_site(self) -> None:
         if not self.index:
@@ -129,7 +130,7 @@ class Geofence:
 
     def above_ground(self, x: float, y: float, altitude: float) -> float:
         """Raise or lower an altitude at a point as far as uneven ground requires, m."""
-        return altitude if self.ground_rule is None else self.ground_rule.nearest(x, y, altitude)
+        return altitude if self.height_limits is None else self.height_limits.nearest(x, y, altitude)
 
     def ground(self, x: float, y: float) -> float:
         """Return the altitude of the ground at a point, m."""

@@ -168,7 +168,8 @@ def context_for_user(robot: RobotContext) -> RobotContext:
     def situation(context: Any) -> Situation:
         return whole(robot.situation(context._target if isinstance(context, ReadOnly) else context))
 
-    withheld: dict[str, Any] = dict.fromkeys(("rules", "site")) | {
+    withheld: dict[str, Any] = {
+        "parts": (),
         "intents": Intents(),
         "energy": EnergyState(),
     }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -18,11 +18,9 @@ from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.plugins.components import Components
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.ledger import Ledger
 
 if TYPE_CHECKING:
-    from swarm_consensus.rovers.site_switch import SiteSwitch
     from swarm_consensus.safety.rules.territories.rule import Territories
 
 _Kind = TypeVar("_Kind")
@@ -45,11 +43,10 @@ class RobotContext:
     progress: ProgressMonitor
     fleet: Ledger  # read only; with ``starts: file`` every robot is a member
     territories: Territories  # to leave radio range, ask ``planner.excursion``
-    rules: SafetyFilter | None = None  # those of the shield; None for a user's system
     intents: Intents = field(default_factory=Intents)  # who drives the robot; empty for a user's system
     energy: EnergyState = field(default_factory=EnergyState)  # likewise
-    site: SiteSwitch | None = None  # None if the site takes no updates, and for a user's system
+    parts: Sequence[Sequence[object]] = ()  # the shield's rules and the extensions; empty for a user's system
 
-    def rule(self, kind: type[_Kind]) -> _Kind | None:
-        """Return the shield's rule of a type; None if the robot has none, and for a user's system."""
-        return None if self.rules is None else self.rules.find(kind)
+    def find(self, kind: type[_Kind]) -> _Kind | None:
+        """Return the robot's rule or extension of a type; None if it has none, and for a user's system."""
+        return next((part for parts in self.parts for part in parts if isinstance(part, kind)), None)

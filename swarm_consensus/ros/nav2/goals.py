@@ -8,7 +8,7 @@ from typing import Any
 
 from geometry_msgs.msg import PoseStamped
 
-from swarm_consensus.rovers.destination import Destination
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.rovers.nav2.parameters import PLUGINS, Nav2Parameters, first_plugin
 from swarm_consensus.utilities.arrays import Array
 

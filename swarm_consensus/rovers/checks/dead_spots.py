@@ -14,9 +14,9 @@ from swarm_consensus.rovers.checks.coverage import coverage_warnings
 from swarm_consensus.rovers.site.teammates import movers, teammates_of
 from swarm_consensus.safety.rules.rovers.teammates.floor import NOISE
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import HidingPlaces
-from swarm_consensus.safety.rules.rovers.teammates.model import VISIBLE, TeammateModel, shape_of
 from swarm_consensus.safety.rules.scans.view import ScanView
 from swarm_consensus.safety.scan import ScanError, cleaned
+from swarm_consensus.safety.settings.teammates import VISIBLE, TeammateModel, shape_of
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.access_points import access_points_of, are_covered, radios_at

@@ -14,7 +14,8 @@ from swarm_consensus.safety.rules import uses_passages
 from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.safety.rules.rovers.body.station import StationSurface, free_margin
 from swarm_consensus.safety.rules.rovers.clearances import corridor_clearance
-from swarm_consensus.safety.rules.rovers.corridor import SPEED, ApproachCorridor
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace, Scenario
 from swarm_consensus.scenario.checks.fields import angle_problems, point_problems

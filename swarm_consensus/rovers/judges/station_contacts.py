@@ -12,7 +12,8 @@ from swarm_consensus.evaluation.judge import TouchJudge
 from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.rovers.site.places import corridor_of
 from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
-from swarm_consensus.safety.rules.rovers.corridor import SPEED, ApproachCorridor
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final, TypeAlias
 
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.rovers.delegation import COMMAND_S, HANDOVER
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.docking import docked_within
 from swarm_consensus.safety.rules.rovers.corridor import MOUTH, SPEED
 from swarm_consensus.safety.rules.rovers.speed_limits import COMMAND, CRUISE

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import NamedPlace
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel, ratio_of, shape_of, window_of
+from swarm_consensus.safety.settings.teammates import TeammateModel, ratio_of, shape_of, window_of
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of, pace_of
 from swarm_consensus.scenario.roster import base_of, names_of

@@ -13,6 +13,7 @@ import msgspec
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.rovers.site_extension import site_switch_of
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.systems.operators.public import CommandSpec, GroundStations, Order, SimulatedStation, order
 from swarm_consensus.systems.shared_log.public import LogComponent
@@ -200,5 +201,5 @@ class TaskRequests:
 
 
 def _site_version(agent: Agent) -> int:
-    context = agent.parts.context
-    return 1 if context is None or context.site is None else context.site.version
+    switch = site_switch_of(agent.parts)
+    return 1 if switch is None else switch.version

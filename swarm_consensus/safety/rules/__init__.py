@@ -38,10 +38,10 @@ def has_autopilots(config: SafetyConfig) -> bool:
 TABLE: Final[tuple[tuple[RuleRow, str, Callable[[SafetyConfig], bool]], ...]] = (
     (RuleRow.SCANS, "scans.rule.ScanRule", has_scans),
     (RuleRow.SCAN_FAULT, "scans.rule.ScanFaultRule", has_scans),
-    (RuleRow.LINE_OF_SIGHT, "sight.rule.SightRule", lambda config: bool(config.blocking) or config.senses_walls),
+    (RuleRow.LINE_OF_SIGHT, "line_of_sight.SightRule", lambda config: bool(config.blocking) or config.senses_walls),
     (RuleRow.APPROACH_CORRIDOR, "rovers.corridor.CorridorRule", has_rover_body),
     (RuleRow.ROVER_BODY, "rovers.rule.RoverRule", has_rover_body),
-    (RuleRow.TEAMMATES, "rovers.teammates.rule.TeammateRule", has_teammates),
+    (RuleRow.TEAMMATES, "rovers.teammate_rule.TeammateRule", has_teammates),
     (RuleRow.ZONES, "rovers.zone_rule.ZoneRule", lambda config: bool(config.zones)),
     (RuleRow.TERRAIN, "flight.terrain_rule.TerrainRule", lambda config: config.terrain is not None),
     (RuleRow.GROUNDED_DRONES, "flight.grounded.GroundedRule", has_autopilots),
@@ -51,7 +51,7 @@ TABLE: Final[tuple[tuple[RuleRow, str, Callable[[SafetyConfig], bool]], ...]] = 
 def add_needed_rules(safety: SafetyFilter) -> None:
     """Add the rules that the configuration needs, and that the filter does not have yet."""
     for row, path, is_needed in TABLE:
-        if is_needed(safety.config) and all(rule.row is not row for rule in safety.rules):
+        if is_needed(safety.config) and safety.of_row(row) is None:
             module, _, name = path.rpartition(".")
             safety.add(getattr(import_module(f"{__name__}.{module}"), name)(safety))
 

@@ -13,7 +13,7 @@ from swarm_consensus.simulation.physics.wind import GustDisplacement, Wind
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
-    from swarm_consensus.safety.rules.flight.terrain import Terrain
+    from swarm_consensus.safety.settings.terrain import Terrain
     from swarm_consensus.scenario.placement import PlacedRobot
     from swarm_consensus.utilities.arrays import Vector
 

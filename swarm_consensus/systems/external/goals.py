@@ -10,10 +10,10 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.wall_distances import passage_width
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Source
 from swarm_consensus.robot.messages import Goal
 from swarm_consensus.robot.plugins.robot_context import RobotContext
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.utilities.arrays import Array
 

@@ -25,10 +25,10 @@ from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.decoded_frame import note
 from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.trip import Trip, TripOutcome
 from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, args_of, waypoints
 from swarm_consensus.systems.operators.roles import StandingOrder

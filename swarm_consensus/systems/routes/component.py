@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import place_for

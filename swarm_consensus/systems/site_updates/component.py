@@ -18,7 +18,8 @@ from swarm_consensus.network.manifest import BundleFault, Manifest
 from swarm_consensus.robot.plugins.component import Priority, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.rovers.site_extension import site_switch_of
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.systems.operators.component import OperatorsComponent
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.fleet_log import dismissed
@@ -59,9 +60,10 @@ class SiteUpdatesComponent(SystemComponent):
         config, log = robot.config, robot.components.find(LogComponent)
         operators = robot.components.find(OperatorsComponent)
         assert log is not None
-        assert robot.site is not None
+        switch = site_switch_of(robot)
+        assert switch is not None
         self._robot = robot
-        self._switch = robot.site
+        self._switch = switch
         self._log = log
         self._commands = None if operators is None else operators.desk.machine
         self.machine = log.machines[SITE] = SiteMachine(self._unauthorised, self._write_journal)
@@ -70,7 +72,7 @@ class SiteUpdatesComponent(SystemComponent):
         log.machines.setdefault(PERMITS, Semaphores({}, stated=True))  # other folders may have the first dock
         self._library = SiteLibrary(world, config)
         self._store = SiteStore(robot.disk, round(_AGAIN_S * config.rate))
-        self._following = SiteFollowing(config.index, self.machine, self._library, self._store, robot.site)
+        self._following = SiteFollowing(config.index, self.machine, self._library, self._store, switch)
         self._exchange = SiteExchange(config.index, config.rate)
         self._uploads = Uploads(self.machine, config.rate)
         self._client = SiteClient(lambda each, why: self._uploads.refuse(each.manifest, why, self._tick))
@@ -87,7 +89,7 @@ class SiteUpdatesComponent(SystemComponent):
         log.attach(SITE, self._client)
         log.anew.append(self._begin_anew)
         log.sections["site_content"] = lambda question, room: self._page(question.name, question.place, room)
-        robot.site.is_outdated = self._following.is_outdated
+        switch.is_outdated = self._following.is_outdated
         if operators is not None:
             operators.validator.knows_site = lambda: self.machine.state.current is None
 
@@ -258,7 +260,7 @@ class SiteUpdatesComponent(SystemComponent):
         return self._following.is_outdated() and self._switch.change is None
 
     def observe(self, context: TickContext) -> None:
-        world, teammates = self._switch.world, self._robot.rule(TeammateRule)
+        world, teammates = self._switch.world, self._robot.find(TeammateRule)
         if not world.is_site_known and world.other_site < 0:
             world.is_site_known = self._switch.shield.admitted and context.neighbours.liveness.has_lease
         if teammates is not None:

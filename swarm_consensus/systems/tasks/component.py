@@ -23,6 +23,7 @@ from swarm_consensus.robot.plugins.component import Subscriber, SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.plugins.site_follower import SiteFollower
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.site_extension import site_switch_of
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.systems.operators.component import OperatorsComponent
@@ -143,7 +144,7 @@ class TasksComponent(SystemComponent, SiteFollower):
 
     def _recheck(self, entry: OpenTask) -> str | None:
         """A task whose check raises fails, so that it does not stop the robots again after each restart."""
-        site, served = self._robot.site, entry.parts[0].start if entry.task.stops else 0
+        site, served = site_switch_of(self._robot), entry.parts[0].start if entry.task.stops else 0
         if site is not None and site.is_outdated():
             return None
         try:

@@ -74,7 +74,7 @@ class ZonesComponent(SystemComponent, SiteFollower):
 
     def _begin(self, robot: RobotContext) -> None:
         config, log = robot.config, robot.components.find(LogComponent)
-        rule = robot.rule(ZoneRule)
+        rule = robot.find(ZoneRule)
         assert rule is not None
         self._robot = robot
         self._zones = config.zones

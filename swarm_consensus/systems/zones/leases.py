@@ -22,6 +22,7 @@ from swarm_consensus.agreement.semaphore import PermitGrant, Reclaim, Renew, Req
 from swarm_consensus.robot.admission.taken_out import EVERYWHERE
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.rovers.site_extension import site_switch_of
 from swarm_consensus.safety.ledger import Stage
 from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
 
@@ -181,7 +182,7 @@ class ZoneLeases(LeaseClient):
             return True
         if self._freed_at(zone, robot) > grant.renewed or (robot < len(seats) and seats[robot].stage is Stage.AWAY):
             return True
-        site = self._robot.site
+        site = site_switch_of(self._robot)
         if site is not None and site.is_outdated():  # the zone may have another outline
             return False
         return all(self._is_outside(each, robot) for each in self._indices.get(zone, ()))
@@ -192,7 +193,7 @@ class ZoneLeases(LeaseClient):
         if context is None or context.tick < self._tick - 1 or self._robot.territories.is_used:
             return False
         if robot == self._own:
-            rule = self._robot.rule(ZoneRule)
+            rule = self._robot.find(ZoneRule)
             return rule is not None and zone not in rule.zones.touched
         neighbours, places = context.neighbours, context.neighbours.places
         is_informed = neighbours.liveness.quorate(context.tick) and neighbours.silent.doubted is None

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from swarm_consensus.vehicles.mavlink.frames import Projection
-from swarm_consensus.vehicles.mavlink.parameters import Rule
+from swarm_consensus.vehicles.mavlink.parameters import ParameterRule
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,8 +26,8 @@ class Autopilot:
     bytewise: bool  # integer parameters are sent as their 32 bits
     projection: Projection
     estimator: int  # ID of the estimator status message
-    rules: tuple[Rule, ...]
-    camera_rules: tuple[Rule, ...]  # further ones, for a vehicle that must take pictures
+    rules: tuple[ParameterRule, ...]
+    camera_rules: tuple[ParameterRule, ...]  # further ones, for a vehicle that must take pictures
     is_fenced: Callable[[Mapping[str, float]], bool]  # given its parameters, whether it enforces a stored fence
     link_rate: str  # the parameters that limit the rate of a link
 

@@ -55,7 +55,7 @@ class Stated:
 
 
 @dataclass(frozen=True, slots=True)
-class Rule:
+class ParameterRule:
     """The allowed values of one parameter."""
 
     names: Mapping[str, float]  # from the newest firmware to the oldest, each with its conversion factor to SI
@@ -112,24 +112,26 @@ _FENCED = "the autopilot's fence lies inside the world; widen it, or shrink boun
 
 def limited(
     names: Mapping[str, float], why: str, most: Callable[[Stated], float], least: float = 0.0, optional: bool = False
-) -> Rule:
+) -> ParameterRule:
     """Return the rule for a speed limit that the autopilot cannot set below `least`."""
-    return Rule(names, why, most=most, limit=least, instead=_SLOWER, optional=optional)
+    return ParameterRule(names, why, most=most, limit=least, instead=_SLOWER, optional=optional)
 
 
-def braking(names: Mapping[str, float], most: float) -> Rule:
+def braking(names: Mapping[str, float], most: float) -> ParameterRule:
     """Return the rule for a deceleration limit that the autopilot cannot set above `most`."""
-    return Rule(names, LONGER, least=lambda stated, _: stated.deceleration(), limit=most, instead=MEASURE)
+    return ParameterRule(names, LONGER, least=lambda stated, _: stated.deceleration(), limit=most, instead=MEASURE)
 
 
-def jerking(names: Mapping[str, float], other: str, most: float) -> Rule:
+def jerking(names: Mapping[str, float], other: str, most: float) -> ParameterRule:
     """Return the rule for the jerk limit that goes with the deceleration limit `other`."""
-    return Rule(names, LONGER, least=lambda stated, now: stated.jerk(now), other=other, limit=most, instead=MEASURE)
+    return ParameterRule(
+        names, LONGER, least=lambda stated, now: stated.jerk(now), other=other, limit=most, instead=MEASURE
+    )
 
 
-def patient(names: Mapping[str, float]) -> Rule:
+def patient(names: Mapping[str, float]) -> ParameterRule:
     """Return the rule for an autopilot's setpoint timeout."""
-    return Rule(
+    return ParameterRule(
         names,
         "the vehicle would keep flying for longer than silence_s after its commands stop",
         most=lambda stated: stated.model.silence - LATENCY,
@@ -138,9 +140,9 @@ def patient(names: Mapping[str, float]) -> Rule:
     )
 
 
-def fence(name: str, axis: int, when: tuple[str, ...]) -> Rule:
+def fence(name: str, axis: int, when: tuple[str, ...]) -> ParameterRule:
     """Return the rule for the radius (axis 0) or the ceiling (axis 1) of the autopilot's own fence."""
-    return Rule(
+    return ParameterRule(
         {name: 1.0}, _FENCED, least=lambda stated, _: stated.extent[axis], optional=True, when=when, manual=True
     )
 
@@ -150,17 +152,17 @@ def top_speed(stated: Stated) -> float:
     return stated.speed
 
 
-def names_of(rules: Sequence[Rule]) -> tuple[str, ...]:
+def names_of(rules: Sequence[ParameterRule]) -> tuple[str, ...]:
     """Return the name of every parameter that has to be read."""
     return tuple(dict.fromkeys(name for rule in rules for name in (*rule.names, *rule.when, *rule.unless, *rule.also)))
 
 
-def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[str]:
+def untold(rules: Sequence[ParameterRule], found: Mapping[str, ParameterValue]) -> list[str]:
     """Return the newest name of each required parameter that the autopilot has not reported."""
     return [next(iter(rule.names)) for rule in rules if not rule.optional and not found.keys() & rule.names.keys()]
 
 
-def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: Stated) -> list[ParameterFault]:
+def check(rules: Sequence[ParameterRule], found: Mapping[str, ParameterValue], stated: Stated) -> list[ParameterFault]:
     """Return the parameters that break their rules, in the order of the rules."""
     known = [(rule, _reported(rule, found)) for rule in rules if stated.altitude in rule.altitudes]
     faults = []
@@ -172,16 +174,16 @@ def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: St
     return faults
 
 
-def _applies(rule: Rule, found: Mapping[str, ParameterValue]) -> bool:
+def _applies(rule: ParameterRule, found: Mapping[str, ParameterValue]) -> bool:
     positive = {name for name in (*rule.when, *rule.unless) if name in found and found[name].value > 0}
     return positive.isdisjoint(rule.unless) and not (rule.when and positive.isdisjoint(rule.when))
 
 
-def _reported(rule: Rule, found: Mapping[str, ParameterValue]) -> tuple[str, float, float] | None:
+def _reported(rule: ParameterRule, found: Mapping[str, ParameterValue]) -> tuple[str, float, float] | None:
     return next(((name, found[name].value, unit) for name, unit in rule.names.items() if name in found), None)
 
 
-def _other(rule: Rule, known: Sequence[tuple[Rule, tuple[str, float, float] | None]]) -> float:
+def _other(rule: ParameterRule, known: Sequence[tuple[ParameterRule, tuple[str, float, float] | None]]) -> float:
     """Return the parameter on which a least value depends, in SI; 0 if there is none."""
     for each, reported in known:
         if rule.other in each.names and reported is not None:
@@ -189,7 +191,9 @@ def _other(rule: Rule, known: Sequence[tuple[Rule, tuple[str, float, float] | No
     return 0.0
 
 
-def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, other: float) -> ParameterFault | None:
+def _fault(
+    rule: ParameterRule, name: str, value: float, unit: float, stated: Stated, other: float
+) -> ParameterFault | None:
     if rule.clear:
         rest = int(value) & ~rule.clear if math.isfinite(value) else 0
         return None if value == rest else ParameterFault(name, value, rest, str(rest), rule.why)

@@ -32,7 +32,7 @@ import shapely
 
 from swarm_consensus.robot.messages import Fix, LifeState, VehicleState, VelocityCommand
 from swarm_consensus.safety.ground import ground_at
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT, FULL_VOLTAGE
@@ -43,7 +43,7 @@ from swarm_consensus.vehicles.mavlink.fence import AutopilotFence
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.interlocks import Interlocks
 from swarm_consensus.vehicles.mavlink.link import AUTOPILOT
-from swarm_consensus.vehicles.mavlink.parameters import Rule, Stated
+from swarm_consensus.vehicles.mavlink.parameters import ParameterRule, Stated
 from swarm_consensus.vehicles.mavlink.place import Accuracy, Seen, WorldTransform
 from swarm_consensus.vehicles.mavlink.px4 import Trajectory, within_limits
 from swarm_consensus.vehicles.mavlink.requests import (
@@ -112,8 +112,8 @@ class FlightReport:
     vehicle: VehicleState
 
 
-def _restoring(saved: Mapping[str, float]) -> tuple[Rule, ...]:
-    return tuple(Rule({name: 1.0}, "it is the saved value", among=(value,)) for name, value in saved.items())
+def _restoring(saved: Mapping[str, float]) -> tuple[ParameterRule, ...]:
+    return tuple(ParameterRule({name: 1.0}, "it is the saved value", among=(value,)) for name, value in saved.items())
 
 
 class Pilot:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from swarm_consensus.robot.messages import Fix
 from swarm_consensus.robot.vehicle import barometer_error
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.utilities.arrays import Vector
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin, into_body, to_world

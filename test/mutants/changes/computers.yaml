@@ -15,7 +15,7 @@ a computer relies on a robot's limited travel:
   new: 'if False:'
   origin: docs/specification/agreement.md
 a computer may hide behind a corner:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: '*config.computers, '
   new: ''
   origin: docs/specification/agreement.md

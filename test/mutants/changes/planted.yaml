@@ -239,37 +239,37 @@ any copy is recovered:
   origin: test/systems/shared_log/test_fleet_log.py
   guarantee: S3
 a link through walls has any length:
-  file: safety/rules/sight/links.py
+  file: safety/sight/links.py
   old: '        if lengths:'
   new: '        if False:'
   origin: test/safety/test_links_through_walls.py
   guarantee: S1
 every link through walls counts as short:
-  file: safety/rules/sight/links.py
+  file: safety/sight/links.py
   old: return bool(places.far[robot] + places.rho_running[robot] + self.step <= self._length(robot, radio_range))
   new: return True
   origin: test/safety/test_links_through_walls.py
   guarantee: S1
 a link crosses one wall at most:
-  file: safety/rules/sight/links.py
+  file: safety/sight/links.py
   old: 0.0)[:count]
   new: '0.0)[: min(count, 1)]'
   origin: test/safety/test_links_through_walls.py
   guarantee: S1
 unmapped walls have no fallback:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: for normal, gap in rows]
   new: for normal, gap in rows if gap > 0.0]
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 unmapped walls have no certificate:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: for normal, gap in rows]
   new: for normal, gap in rows if gap == 0.0]
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 a link among unmapped walls trusts old data:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -278,7 +278,7 @@ a link among unmapped walls trusts old data:
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 a link among unmapped walls ignores the tail:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -287,7 +287,7 @@ a link among unmapped walls ignores the tail:
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 wall cells are points:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -296,7 +296,7 @@ wall cells are points:
   origin: test/safety/test_sight_cells.py
   guarantee: S1
 the ends of a link have more room:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: '    cells = beside(cells, link.own, link.other, link.reach)'
   new: |2-
         link = __import__("copy").copy(link)
@@ -369,13 +369,13 @@ a link ignores the tails:
   origin: test/safety/test_segment_distances.py
   guarantee: S1
 line of sight trusts old data:
-  file: safety/rules/sight/__init__.py
+  file: safety/sight/__init__.py
   old: self._pairs(own, others[link], uncertainty[link]
   new: self._pairs(own, others[link], 0.0 * uncertainty[link]
   origin: test/safety/test_sight.py
   guarantee: S1
 line of sight ignores the tails:
-  file: safety/rules/sight/__init__.py
+  file: safety/sight/__init__.py
   old: |2-
             if tails is None:
                 return Pairs

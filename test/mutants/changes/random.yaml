@@ -35,7 +35,7 @@ random 1.05:
   new: max(last, self._boot) + self._length - 2)
   origin: drawn with seed 1
 random 1.06:
-  file: safety/rules/sight/pairs.py
+  file: safety/sight/pairs.py
   old: |2
                 touches = np.abs(wrapped(middle - self.cone)) <= self.width + half
   new: |2
@@ -50,7 +50,7 @@ random 1.07:
                     self._setpoint = (x + period * u, y + period * v, z + (period / w))
   origin: drawn with seed 1
 random 1.08:
-  file: safety/rules/sight/cells.py
+  file: safety/sight/cells.py
   old: |2
         return cells[(along >= first - link.step) & (along <= max(length, tail.real) + link.rho - last)]
   new: |2

@@ -1,12 +1,12 @@
 # Faults that each remove one rule on which the clearance of a rover's true body rests.
 the gate ignores the rectangle:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: return share * self.share(share * linear[0], share * yaw_rate) if self.is_checking else share
   new: return share
   origin: docs/specification/guarantees.md
   guarantee: S16
 the gate forgets its commands:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: self.momentum.note(share * linear[0], share * yaw_rate)
   new: pass
   origin: docs/specification/guarantees.md
@@ -60,19 +60,19 @@ a rectangle ignores the position error:
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores odometry noise:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'margin + NOISE'
   new: 'margin'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle drives onto unseen floor:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'floor.contains(hull, margin, None if station is None else station.apron)'
   new: 'True'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle ignores new returns:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'return SCAN  # it may'
   new: 'pass  # it may'
   origin: docs/specification/guarantees.md
@@ -84,25 +84,25 @@ the seen floor ignores the scanner's error:
   origin: docs/specification/guarantees.md
   guarantee: S16
 creep mode ends without room:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: ' and self._has_room(own, segment, clearance):'
   new: ':'
   origin: docs/specification/guarantees.md
   guarantee: S16
 creep mode ends beside unseen floor:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'floor.contains(segment, needed)'
   new: 'True'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle presumes its circle free in a door:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'if self._is_placed and not'
   new: 'if False and not'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle believes a pose that has jumped:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'self._pose is None or is_off or not'
   new: 'self._pose is None or not'
   origin: docs/specification/guarantees.md
@@ -120,43 +120,43 @@ the gate checks no turn beside what has come near:
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rectangle that keeps its circle ignores what has come near:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'SCAN if self._meets(sweep, pose, speed, self._intruders, spare) else None'
   new: 'None'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a corridor keeps no margin from scans:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: "        if floor is None:\n            return None\n        margin"
   new: "        if floor is None or station is not None:\n            return None\n        margin"
   origin: docs/specification/guarantees.md
   guarantee: S16
 a corridor halves the clearance:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: "        if self.creeps:\n            found"
   new: "        if self.station is not None:\n            spare -= 0.5 * (sweep.beyond + self.shape.margin + self.shape.sway)\n        if self.creeps:\n            found"
   origin: docs/specification/guarantees.md
   guarantee: S16
 every mapped wall counts as the station:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'walls - self.station.sources'
   new: 'set()'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a body may go any way into a station:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'return self._label(station.sources)'
   new: 'return None'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a disc may come a little nearer in every tick:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'return not all(are_behind(gear * (near - position), heading, sweep.travel, error).all() for gear in gears)'
   new: 'return bool((sweep.distances(near) < np.abs(near - position) - self.shape.sway).any())'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a disc that is still braking may turn anywhere:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'not self.momentum.gears(speed):'
   new: 'speed == 0.0:'
   origin: docs/specification/guarantees.md
@@ -168,13 +168,13 @@ an allowance is granted in every tick:
   origin: docs/specification/guarantees.md
   guarantee: S16
 every way out of a corridor recedes from the station:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'leaves and station.recedes(sweep, pose, speed, yaw_rate)'
   new: 'leaves'
   origin: docs/specification/guarantees.md
   guarantee: S16
 a rover may stray a little farther off the floor in every tick:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'min(off + _NO_FARTHER, self._floor_allowance.limit(lambda: off))'
   new: 'off + _NO_FARTHER'
   origin: docs/specification/guarantees.md
@@ -240,13 +240,13 @@ zones ignore reported position errors:
   origin: docs/specification/guarantees.md
   guarantee: S17
 a rectangle turns although it has no gap:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: if limit == 0.0 and
   new: if False and
   origin: docs/specification/guarantees.md
   guarantee: S19
 a rectangle leaves the floor of its teammates:
-  file: safety/rules/rovers/body/rule.py
+  file: safety/rules/rovers/body/check.py
   old: 'return _OFF_FLOOR'
   new: 'return None'
   origin: docs/specification/guarantees.md

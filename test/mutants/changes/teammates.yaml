@@ -1,12 +1,12 @@
 # Faults that each remove one rule on which the separation by scanners rests.
 teammates count as stationary obstacles:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: return limit / speed if share * speed > limit else share
   new: return share
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot takes the whole gap:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: 'path.fastest_command(ahead)'
   new: 'path.fastest_command(gap - recent)'
   origin: docs/specification/dead-spots.md
@@ -18,7 +18,7 @@ no teammate hides in a shadow:
   origin: docs/specification/dead-spots.md
   guarantee: S19
 the path before a scan does not count:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: 'path.since(time - window)'
   new: '0.0'
   origin: docs/specification/dead-spots.md
@@ -30,19 +30,19 @@ the path ignores the command timeout:
   origin: docs/specification/dead-spots.md
   guarantee: S19
 the path ignores commands:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: self.path.note(share * linear[0])
   new: pass
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a scan of any age allows a command:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: '<= oldest_sweep(vehicle)'
   new: '<= math.inf'
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot off the floor moves:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: 'elif not off_floor:'
   new: 'else:'
   origin: docs/specification/dead-spots.md
@@ -102,7 +102,7 @@ the shield's gate has no teammates:
   origin: docs/specification/dead-spots.md
   guarantee: S19
 a robot without a quorum ignores one that had shut down:
-  file: safety/rules/rovers/teammates/rule.py
+  file: safety/rules/rovers/teammate_rule.py
   old: 'liveness.is_quorum(heard)'
   new: 'True'
   origin: docs/specification/dead-spots.md

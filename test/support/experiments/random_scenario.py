@@ -15,7 +15,7 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.link_obstruction import STRAY
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.rules.sight import Sight
+from swarm_consensus.safety.sight import Sight
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import (
     Control,

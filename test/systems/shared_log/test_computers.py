@@ -25,7 +25,7 @@ from swarm_consensus.run.experiment import make_engine, parse_values
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.loading import examine
 from swarm_consensus.systems.shared_log.component import LogComponent

@@ -28,7 +28,7 @@ from swarm_consensus.network.kinds import SITE
 from swarm_consensus.robot.admission.notices import NoticeOutcome
 from swarm_consensus.robot.disk import SITE_FILE
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.systems.shared_log.status import LogStatus
 from swarm_consensus.systems.site_updates import simulated

@@ -9,8 +9,8 @@ import shapely
 from experiments.task_runs import delivery, unrecorded, world
 
 from swarm_consensus import InputError
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Source
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.systems.tasks.board.kinds import KINDS_OF_TASK
 from swarm_consensus.systems.tasks.interface.checks import TaskChecks

@@ -8,7 +8,7 @@ from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.rule import Measurement, Rule, RuleRow
-from swarm_consensus.safety.rules.flight.terrain import GroundRule
+from swarm_consensus.safety.rules.flight.terrain import HeightLimits
 
 
 class TerrainRule(Rule):
@@ -18,7 +18,7 @@ class TerrainRule(Rule):
         assert config.terrain is not None
         self._safety = safety
         self._gain = Lookahead(config).gain
-        self.ground = GroundRule(config.terrain, config.vehicle, config.roster[config.index].speed, config.period)
+        self.ground = HeightLimits(config.terrain, config.vehicle, config.roster[config.index].speed, config.period)
 
     def observe(self, vehicle: Measurement) -> None:
         excess = self._safety.excess

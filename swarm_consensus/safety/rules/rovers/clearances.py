@@ -5,7 +5,7 @@ from __future__ import annotations
 from swarm_consensus.safety.clearances import sight_clearance, turning_clearance
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.rules.rovers.body.shape import NOISE, STEERING, BodyShape
-from swarm_consensus.safety.rules.rovers.corridor import overrun
+from swarm_consensus.safety.settings.corridor import overrun
 
 
 def rectangle_clearance(config: SafetyConfig) -> float:

@@ -1,14 +1,13 @@
 """The approach corridor of a station, in which a rover may come closer to walls than its wall clearance.
 
 A rover is *in* a corridor from a request or a placement there, until it has left through the entrance. Meanwhile its
-segment stays in the corridor's rectangle, and its speed is limited. `BodyRule` keeps its body from everything but the
+segment stays in the corridor's rectangle, and its speed is limited. `SweepCheck` keeps its body from everything but the
 station. See "Approach corridors" in docs/specification/collisions.md.
 """
 
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
 from typing import Final
 
 from swarm_consensus.safety.constraints import Constraints
@@ -17,45 +16,14 @@ from swarm_consensus.safety.limits import Limit, SpeedRule
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.rule import Measurement, Rule, RuleRow, SpeedCaps
 from swarm_consensus.safety.rules.rovers.speed_limits import COMMAND
+from swarm_consensus.safety.settings.corridor import ApproachCorridor, overrun
 from swarm_consensus.safety.span import RobotPlace
-from swarm_consensus.safety.vehicle import VehicleModel
 
 SPEED: Final = 0.3  # m/s, that neither the setpoint nor any point of the body exceeds in a corridor
 HALF_WIDTH: Final = 0.12  # m
 MOUTH: Final = 0.2  # m, by which the rectangle extends behind the entrance
-_OVERRUN: Final = 0.02  # m, by which it extends beyond the pose, besides the localisation error
 _EDGE: Final = 0.05  # m beyond the rectangle, within which a placed robot counts as inside
 _LIMIT: Final = Limit("corridor")
-
-
-@dataclass(frozen=True, slots=True)
-class ApproachCorridor:
-    """The straight way of `length`, m, that ends at (x, y), m, in the direction `heading`, rad."""
-
-    x: float
-    y: float
-    heading: float
-    length: float
-    backwards: bool = False  # the rover reverses in
-
-    @property
-    def docked_heading(self) -> float:
-        """The direction that the rover faces, rad."""
-        return self.heading + math.pi if self.backwards else self.heading
-
-    def coordinates(self, x: float, y: float) -> tuple[float, float]:
-        """Return how far a point is beyond the end, and to the left of the centre line, m."""
-        cosine, sine = math.cos(self.heading), math.sin(self.heading)
-        return (x - self.x) * cosine + (y - self.y) * sine, (y - self.y) * cosine - (x - self.x) * sine
-
-    def point(self, ahead: float) -> tuple[float, float]:
-        """Return the point of the centre line at a distance beyond the end, m."""
-        return self.x + ahead * math.cos(self.heading), self.y + ahead * math.sin(self.heading)
-
-
-def overrun(vehicle: VehicleModel) -> float:
-    """Return how far beyond a docked pose a rover may go, m. A docking controller needs that to correct its errors."""
-    return _OVERRUN + vehicle.localisation[0]
 
 
 class CorridorRule(Rule):

@@ -1,7 +1,7 @@
 """S16: the rule for a rover whose true body matters, because it is a rectangle, has scanners, or enters corridors.
 
 In a passage or an approach corridor the bounding circle does not fit. The rule then replaces the clearance from walls
-by a smaller one, and `BodyRule` checks in the gate what the body sweeps.
+by a smaller one, and `SweepCheck` checks in the gate what the body sweeps.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from swarm_consensus.safety.limits import SpeedRule
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.rule import Measurement, Rule, RuleRow, SpeedCaps
 from swarm_consensus.safety.rules import uses_passages
-from swarm_consensus.safety.rules.rovers.body.rule import BodyRule
+from swarm_consensus.safety.rules.rovers.body.check import SweepCheck
 from swarm_consensus.safety.rules.rovers.clearances import corridor_clearance, passage_clearance
 from swarm_consensus.safety.rules.rovers.corridor import CorridorRule
 from swarm_consensus.safety.rules.rovers.teammates.floor import own_floor
@@ -37,7 +37,7 @@ class RoverRule(Rule):
         self._lookahead = Lookahead(config)
         self._scans = safety.get(ScanRule) if config.vehicle.scanners else None
         self.corridor = safety.get(CorridorRule)
-        self.body = BodyRule(config, turning_clearance(config), uses_passages(config), _team_floor(config))
+        self.body = SweepCheck(config, turning_clearance(config), uses_passages(config), _team_floor(config))
         if self._scans is not None:
             self._scans.lacks_clearance = self._lacks_clearance
 

@@ -9,9 +9,9 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.safety.config import SafetyConfig
-from swarm_consensus.safety.rules.rovers.teammates.model import VISIBLE, section
 from swarm_consensus.safety.rules.scans.mapped_walls import WallReturns
 from swarm_consensus.safety.scan import Scan
+from swarm_consensus.safety.settings.teammates import VISIBLE, section
 
 _NEGLIGIBLE: Final = 0.001  # m
 

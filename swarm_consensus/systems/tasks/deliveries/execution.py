@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 from itertools import islice
 
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import ControllerResult
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.site.places import SLACK
 from swarm_consensus.rovers.trip import ARRIVAL_RADIUS, Trip, TripOutcome
 from swarm_consensus.systems.tasks.deliveries.checks import DeliveryChecks

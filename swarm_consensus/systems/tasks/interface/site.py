@@ -13,7 +13,7 @@ from swarm_consensus.motion.planning.wall_distances import planning_walls
 from swarm_consensus.network.access_points import AccessPoints
 from swarm_consensus.safety.obstacles import Prism, blocking_walls, fence_corners
 from swarm_consensus.safety.rules import wall_clearance
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.access_points import access_points_of, are_covered, radios_at

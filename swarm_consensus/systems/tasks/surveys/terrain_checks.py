@@ -12,7 +12,8 @@ from msgspec.structs import replace
 from swarm_consensus.flight.checks.terrain import rounded_up, rule_of
 from swarm_consensus.flight.ground_avoidance import look_ahead
 from swarm_consensus.robot.vehicle import barometer_error
-from swarm_consensus.safety.rules.flight.terrain import SPARE, Terrain
+from swarm_consensus.safety.rules.flight.terrain import SPARE
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.checks.paths import start_of
 from swarm_consensus.scenario.models import model_of, pace_of

@@ -8,10 +8,10 @@ import numpy as np
 import shapely
 from msgspec.structs import replace
 
+from swarm_consensus.robot.destination import Destination
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.rovers.destination import Destination
 from swarm_consensus.rovers.destination_queue import is_in_corridor
 from swarm_consensus.rovers.trip import Trip
 from swarm_consensus.rovers.waiting_place import waiting_place

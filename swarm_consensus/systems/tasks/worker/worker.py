@@ -12,7 +12,7 @@ from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import Descent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.safety.rules.rovers.teammates.rule import TeammateRule
+from swarm_consensus.safety.rules.rovers.teammate_rule import TeammateRule
 from swarm_consensus.systems.tasks.board.board import TaskBoard
 from swarm_consensus.systems.tasks.board.client import TaskClient
 from swarm_consensus.systems.tasks.board.kinds import kind_of
@@ -86,7 +86,7 @@ class TaskWorker:
 
     def _dead_spot_area(self) -> DeadSpotArea | None:
         robot, radios = self._robot, self._validator.site.radios
-        teammates = robot.rule(TeammateRule)
+        teammates = robot.find(TeammateRule)
         return None if teammates is None or radios is None else DeadSpotArea(robot, teammates.pairing.areas, radios)
 
     def _absence_of_world(self) -> Absence:

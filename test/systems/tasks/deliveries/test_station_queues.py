@@ -12,7 +12,7 @@ from swarm_consensus.motion.planning.zone_costs import ZoneLayout, ZoneTraffic
 from swarm_consensus.rovers.destination_queue import is_in_corridor
 from swarm_consensus.rovers.waiting_place import waiting_place
 from swarm_consensus.safety.config import Zone
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 
 CORRIDOR = ApproachCorridor(6.0, 0.0, 0.0, 1.0)
 FENCE = np.array(box(-8, -5, 8, 5), float)

@@ -14,7 +14,7 @@ from swarm_consensus.flight.endurance import Endurance
 from swarm_consensus.flight.flight_times import FlightTimes
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.reasons import Reason
-from swarm_consensus.safety.rules.flight.terrain import Terrain
+from swarm_consensus.safety.settings.terrain import Terrain
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.simulation.autopilots.air import Air

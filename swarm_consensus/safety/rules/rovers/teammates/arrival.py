@@ -5,8 +5,8 @@ from __future__ import annotations
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.rules.rovers.teammates.pairing import Pairing
+from swarm_consensus.safety.settings.teammates import TeammateModel
 
 
 class Arrival:

@@ -6,7 +6,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.lease import bits_from
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
+from swarm_consensus.safety.settings.teammates import TeammateModel
 
 
 class ContactWatch:

@@ -10,10 +10,10 @@ from typing import NamedTuple
 import numpy as np
 import shapely
 
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateShape
 from swarm_consensus.safety.rules.rovers.teammates.sweep import passing_smear, seam_of, sweep_times
 from swarm_consensus.safety.rules.scans.view import ScanView
 from swarm_consensus.safety.scan import Scan
+from swarm_consensus.safety.settings.teammates import TeammateShape
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.utilities.arrays import Array
 

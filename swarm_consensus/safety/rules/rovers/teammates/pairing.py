@@ -21,8 +21,8 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.known_places import KnownPlaces
 from swarm_consensus.safety.liveness import Liveness
 from swarm_consensus.safety.margins import Margins
-from swarm_consensus.safety.rules.rovers.teammates.model import TeammateModel
 from swarm_consensus.safety.rules.rovers.teammates.promised_areas import PromisedAreas
+from swarm_consensus.safety.settings.teammates import TeammateModel
 
 TOPIC = "~pairing"  # users' notes may already have any plain word as their topic
 _TRUSTED_S = 10.0  # for which a state bounds where a robot can be; one that is put elsewhere stands for as long

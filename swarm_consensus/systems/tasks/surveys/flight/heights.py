@@ -27,7 +27,7 @@ class FlightHeight:
 
     def speed_below_ceiling(self, here: Array, along: Array, speed: float) -> float:
         """Reduce a speed, m/s, until a drone may keep its height at a point, (2,) m, of a lane with a direction."""
-        rule, vehicle = self._robot.geofence.ground_rule, self._robot.config.vehicle
+        rule, vehicle = self._robot.geofence.height_limits, self._robot.config.vehicle
         while rule is not None and speed > SLOWEST:
             (x, y), (u, v) = here - vehicle.stopping(speed) * along, here + look_ahead(vehicle, speed) * along
             if self.at(here) <= rule.band(float(x), float(y), float(u), float(v))[1] - SPARE:

@@ -16,7 +16,7 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.safety.rules.sight.pairs import Pairs
+from swarm_consensus.safety.sight.pairs import Pairs
 from swarm_consensus.safety.tangents import Pieces, from_segments, nearest, separating, unit, wrapped
 from swarm_consensus.utilities.arrays import Array, inner, length
 

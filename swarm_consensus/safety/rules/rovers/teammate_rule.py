@@ -38,7 +38,6 @@ from swarm_consensus.safety.rules.rovers.teammates.hiding_places import (
     simplified,
 )
 from swarm_consensus.safety.rules.rovers.teammates.impasse import impasse_of
-from swarm_consensus.safety.rules.rovers.teammates.model import oldest_sweep, scan_period
 from swarm_consensus.safety.rules.rovers.teammates.pairing import Pairing
 from swarm_consensus.safety.rules.rovers.teammates.path_length import PathLength
 from swarm_consensus.safety.rules.rovers.teammates.sweep import sweep_times
@@ -46,6 +45,7 @@ from swarm_consensus.safety.rules.rovers.teammates.visibility import VisibilityM
 from swarm_consensus.safety.rules.scans.rule import ScanRule
 from swarm_consensus.safety.rules.scans.view import ScanView
 from swarm_consensus.safety.scan import Scan
+from swarm_consensus.safety.settings.teammates import oldest_sweep, scan_period
 from swarm_consensus.safety.vehicle import RESERVE
 from swarm_consensus.utilities.arrays import Vector, norm
 

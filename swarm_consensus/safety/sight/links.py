@@ -15,7 +15,7 @@ from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
-from swarm_consensus.safety.rules.sight import Sight
+from swarm_consensus.safety.sight import Sight
 
 _SPARE_S: Final = 0.2  # s of both robots' travel by which a link stays short of its length, to keep its certificate
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.utilities.arrays import Array
 
 

@@ -41,8 +41,8 @@ from numpy.typing import NDArray
 
 from swarm_consensus.safety.limits import Limits
 from swarm_consensus.safety.obstacles import Prism
-from swarm_consensus.safety.rules.sight.pairs import Pairs
-from swarm_consensus.safety.rules.sight.trails import TrailPairs
+from swarm_consensus.safety.sight.pairs import Pairs
+from swarm_consensus.safety.sight.trails import TrailPairs
 from swarm_consensus.safety.tangents import nearest, pieces_of
 from swarm_consensus.utilities.arrays import Array, length
 

@@ -29,9 +29,9 @@ from swarm_consensus.safety.rules.rovers.body.leaving import Allowance, are_behi
 from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.body.shape import NOISE, BodyShape, BodySweep
 from swarm_consensus.safety.rules.rovers.body.station import StationSurface
-from swarm_consensus.safety.rules.rovers.corridor import ApproachCorridor
 from swarm_consensus.safety.rules.scans.outline import SCAN
 from swarm_consensus.safety.scan import Scan
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.safety.span import RobotPlace
 from swarm_consensus.utilities.arrays import Vector
 
@@ -43,7 +43,7 @@ _NO_FARTHER: Final = 0.001  # m
 _NOTHING: Final = np.zeros(0, dtype=complex)
 
 
-class BodyRule:
+class SweepCheck:
     """One rover's state. In each tick, call `observe` and `update`.
 
     Parameters
