@@ -83,7 +83,6 @@ class AgentConfig(SafetyConfig):
     computers: tuple[int, ...] = ()  # indices of the members that count in every quorum, but have no body or position
     joint: tuple[SafetyConfig, ...] = ()  # during an update of the site: the configurations of both versions
     site_revision: int = 0  # how often the site has been replaced since the robot's start
-    limits_linked_travel: bool = False  # all robots whose frames it uses keep to a `linked_travel` below 2 `max_age`
     advertised_speed: float = 0.0  # m/s, its speed limit in the other robots' rosters, if its own has a lower one
     planned_speeds: tuple[float, ...] = ()  # m/s, of the founders, for behaviours; empty: those of the roster
     speed_warning: str = ""  # how assumed brakes concern its speed limit, with the repair

@@ -115,13 +115,10 @@ class SafetyConfig:
     computers: tuple[int, ...]
     joint: tuple[SafetyConfig, ...]
     site_revision: int
-    limits_linked_travel: bool
     advertised_speed: float
 
     def linked_travel(self, robot: int) -> int:
         """Return how far a robot travels beyond the last grant of a linked robot, in ticks at its speed limit."""
-        if not self.limits_linked_travel:
-            return 2 * self.max_age
         speed = max(self.roster[robot].speed, self.advertised_speed if robot == self.index else 0.0)
         ticks = math.ceil(_LINKED_TRAVEL / (speed * self.period))
         return min(max(ticks, self.max_age), 2 * self.max_age)

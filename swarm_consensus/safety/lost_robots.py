@@ -18,7 +18,6 @@ from swarm_consensus.utilities.arrays import Vector
 if TYPE_CHECKING:
     from swarm_consensus.safety.rules.flight.terrain import Terrain
 
-FIRST_STEPS: Final = 0.5  # s of travel, by which a robot of version 0.3 may leave its start before it is admitted
 _NOISE: Final = 0.05  # m
 
 
@@ -98,7 +97,7 @@ class LostRobots:
             if departed is None and last >= 0:  # other robots have received it, and will relay its state
                 return FOR_EVER
             off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
-            return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
+            return math.ceil(off / (peer.speed * config.period))
         if state < 0 or (last == state and self.is_grounded(robot)):
             return 0  # there is no state that it could have moved from, or it stays in its column
         if departed is not None:

@@ -120,7 +120,6 @@ def agent_configs(
             graph=graph,
             assist=scenario.mission.assist,
             computers=computers,
-            limits_linked_travel=bool(fingerprint.fleet),  # which no robot of 0.5.0 matches
         )
         for index, robot in enumerate(members)
     )

@@ -8,6 +8,7 @@ from yard_rig import Yard, yard
 
 from swarm_consensus.network.frame import Note, decode, messages_of, packed
 from swarm_consensus.network.seal import inside
+from swarm_consensus.robot.radio import world_check
 from swarm_consensus.robot.radio.frame_builder import FrameBuilder
 from swarm_consensus.safety.reasons import Reason
 
@@ -36,6 +37,18 @@ def test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_co
     assert first.agent.neighbours.newest(2) < 0
     site.start(usual, "r2")
     assert min(site.travel(5).values()) > 0.5
+
+
+@pytest.mark.source
+def test_robots_stay_beside_one_whose_release_sends_the_fingerprint_without_a_protocol(monkeypatch):
+    site = Yard()
+    first, _ = site.start(world(3), "r0", "r1")
+    with monkeypatch.context() as earlier:  # as releases up to 0.6.0 send it
+        earlier.setattr(world_check, "_under_protocol", lambda digest: digest)
+        earlier.setattr(world_check, "_PROTOCOL_SECTION", 0)
+        site.start(world(3), "r2")
+    assert max(site.travel(2).values()) < SETTLES
+    assert first.status.mode == "r2 runs a release with another protocol: install one release on all robots"
 
 
 def test_without_fingerprints_the_same_robots_drive():

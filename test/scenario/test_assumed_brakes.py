@@ -102,7 +102,7 @@ def test_robots_plan_with_the_limit_of_another_but_do_not_rely_on_it() -> None:
     assert [peer.speed for peer in other.roster] == [1.5, 1.0]
     assert slow.planned_speeds == other.planned_speeds == pytest.approx((0.46, 1.0))
     assert slow.task.cruise == other.task.cruise == pytest.approx(0.46)
-    slow, other = (replace(each, limits_linked_travel=True, max_age=60) for each in (slow, other))
+    slow, other = (replace(each, max_age=60) for each in (slow, other))
     assert slow.linked_travel(0) == other.linked_travel(0)
 
 

@@ -1,4 +1,4 @@
-"""Stops robots whose world files differ in a safety-relevant setting.
+"""Stops robots whose world files differ in a safety-relevant setting, or whose releases differ in their `PROTOCOL`.
 
 Each robot sends its `Fingerprint` as a note. A robot that receives a different one uses no frame of that sender, and
 stops until the sender is silent or matches. A robot that has never sent one matches.
@@ -10,6 +10,7 @@ until it has.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from hashlib import blake2b
 from typing import Final
 
 import msgspec
@@ -20,10 +21,13 @@ from swarm_consensus.network.decoded_frame import DecodedFrame, decode_frame
 from swarm_consensus.network.frame import FrameError, Note, packed
 from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.fingerprint import LONGEST_NAME, Fingerprint, FingerprintNote
+from swarm_consensus.robot.fingerprint import LONGEST_NAME, Fingerprint, FingerprintNote, code_of
 from swarm_consensus.safety.reasons import Hold, Reason
 
 TOPIC: Final = "world"
+# Raise it when a proof comes to assume of other robots what those of earlier releases do not keep.
+PROTOCOL: Final = b"\x01"
+_PROTOCOL_SECTION: Final = code_of("protocol")
 _MARK: Final = b"\xa5world"  # how that topic appears in a packet
 _REPAIR: Final = "give all robots the same file"
 _decoder: Final = msgspec.msgpack.Decoder(FingerprintNote)
@@ -69,10 +73,10 @@ class WorldCheck:
         own = self._own = self._config.fingerprint
         if own is not None:
             name = self._config.roster[self._config.index].name[:LONGEST_NAME]
-            self._digest = own.fleet + own.site or own.digest
-            self._required = own.fleet or own.digest
+            self._required = _under_protocol(own.fleet or own.digest)
+            self._digest = self._required + own.site
             self._short = _note((self._digest,))
-            self._full = _note((self._digest, name, own.sections))
+            self._full = _note((self._digest, name, {**own.sections, _PROTOCOL_SECTION: PROTOCOL}))
 
     def accepts(self, frame: DecodedFrame, tick: int) -> bool:
         """Read the fingerprint in a frame that the inbox has accepted, and return whether the frame may be used."""
@@ -135,10 +139,14 @@ class WorldCheck:
             return known
         assert self._own is not None
         name = report.name or ("another robot" if sender < 0 else self._config.roster[sender].name)
-        settings = self._own.differences(report.sections) if report.name else []
-        where = f" in {', '.join(settings)}" if settings else ""
-        hold = Hold(Reason.WORLD_DIFFERS, f"the world file of {name} differs{where}: {_REPAIR}", name)
-        return _Difference(report, hold, tick)
+        sections = dict(report.sections)
+        if report.name and sections.pop(_PROTOCOL_SECTION, None) != PROTOCOL:
+            text = f"{name} runs a release with another protocol: install one release on all robots"
+        else:
+            settings = self._own.differences(sections) if report.name else []
+            where = f" in {', '.join(settings)}" if settings else ""
+            text = f"the world file of {name} differs{where}: {_REPAIR}"
+        return _Difference(report, Hold(Reason.WORLD_DIFFERS, text, name), tick)
 
     def update(self, tick: int) -> None:
         """Forget silent senders. Call it after this tick's frames."""
@@ -173,6 +181,11 @@ class WorldCheck:
         """Return the note with all sections if it is due, for the space that is left in this tick's frame."""
         is_asked = self._hold is not None or self._unverified is not None or self._site_difference is not None
         return self._full if is_asked or (tick + self._config.index) % self._every == 0 else ()
+
+
+def _under_protocol(digest: bytes) -> bytes:
+    """Return the form in which a digest is sent. Stored files keep the digest itself, so they outlast a protocol."""
+    return blake2b(digest, digest_size=len(digest), person=PROTOCOL).digest()
 
 
 def _note(report: object) -> tuple[Raw, ...]:
