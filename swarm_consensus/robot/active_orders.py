@@ -6,14 +6,14 @@ The operators' system and the robot's local services both write them. The tick r
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 import numpy as np
 
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.messages import Descent, Motors
 from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.utilities.arrays import Array, Vector
+from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,14 +23,6 @@ class Area:
     index: int  # increases with each order
     corners: Sequence[tuple[float, float]]  # m
     altitude: tuple[float, float] | None = None  # m, lowest and highest; None: unchanged
-
-
-@dataclass(frozen=True, slots=True)
-class TripGoal:
-    """The goal that a trip gives the mission's behaviour, as in `Task`."""
-
-    position: Vector  # m
-    stay: float | None  # s
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,31 +47,20 @@ class ServiceOrders:
 
 
 class CurrentTask:
-    """The task and the geofence in force. Orders replace the mission's task, and trips give it their goals."""
+    """The task and the geofence in force. Orders replace the mission's task."""
 
     def __init__(self, mission: Task) -> None:
         self._mission = mission
         self.task = mission
         self.area: Area | None = None  # None: no geofence was ordered
         self.is_mission = True  # no order has replaced the mission's behaviour or goal
-        self._trip_goal: TripGoal | None = None  # that `task` has
         self._has_changed = False
 
     def change(self, task: Task, area: Area | None) -> None:
         self.task = task
         self.area = area
         self.is_mission = task.behaviour == self._mission.behaviour and _is_same(task.goal, self._mission.goal)
-        self._trip_goal = None
         self._has_changed = True
-
-    def follow_trip(self, goal: TripGoal | None) -> bool:
-        """Give the task the goal of a trip, for as long as the trip lasts. Return whether that has changed it."""
-        if goal == self._trip_goal:
-            return False
-        position, stay = (None, None) if goal is None else (np.array(goal.position), goal.stay)
-        self.task = replace(self.task, goal=position, stay=stay)
-        self._trip_goal = goal
-        return True
 
     def take_change(self) -> bool:
         """Return whether `change` was called since the last call."""

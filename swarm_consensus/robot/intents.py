@@ -1,8 +1,8 @@
 """Who drives the robot: all sources of motion, in the order of their priority. `stops` says why it stands instead.
 
 Each source states an `Intent`, or None. In each tick without a stop, the arbiter goes down the table, and the first
-intent that steers wins. An intent may also name the goal of a trip. The mission's behaviour drives to the first such
-goal, so any source that steers outranks a trip. All of this only proposes: the shield comes afterwards.
+intent that steers wins. An intent may also state a trip. The first trip travels in the last row, so any source that
+steers outranks it. All of this only proposes: the shield comes afterwards.
 """
 
 from __future__ import annotations
@@ -12,18 +12,19 @@ from enum import Enum, auto
 from typing import TYPE_CHECKING, Final, Protocol, TypeAlias
 
 import msgspec
+import numpy as np
 
-from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.active_orders import TripGoal
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Task
 from swarm_consensus.robot.controller import ControllerState
 from swarm_consensus.robot.override import Override
 from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.utilities.arrays import Array
+from swarm_consensus.utilities.arrays import Array, Vector
 
 if TYPE_CHECKING:
     from swarm_consensus.rovers.destination import Destination
 
 Steer: TypeAlias = Callable[[Situation], Override | None]
+Travel: TypeAlias = Callable[[Situation, Array], PreferredVelocity]
 
 
 class Source(Enum):
@@ -46,7 +47,7 @@ class Source(Enum):
     DECISION = auto()  # the meeting point on which the swarm has decided
     USER_SYSTEM = auto()  # `prefer` of a user's system
     DEAD_SPOT = auto()  # back into radio contact
-    MISSION = auto()  # the mission's behaviour, which always steers
+    MISSION = auto()  # the first trip, or the mission's behaviour; it always steers
 
 
 TABLE: Final = tuple(Source)
@@ -65,15 +66,25 @@ WITHOUT_MEANWHILE: Final = (
 )
 
 
+class TripGoal(msgspec.Struct, frozen=True):
+    """Where a trip leads for now."""
+
+    position: Vector  # m
+    stay: float | None  # s for which the robot keeps its right of way there; None: it is no waypoint or stop
+
+
 class Intent(msgspec.Struct, frozen=True, kw_only=True):
     """What one source wants of the robot now. Stating it changes nothing, and is cheap.
 
     Attributes
     ----------
     goal
-        Where the mission's behaviour is to drive.
+        That of a trip. It takes the place of the task's goal in `Situation.goal`.
+    travel
+        Returns the velocity towards that goal, which it is given as (d,) m, while no source steers. None: the robot
+        may be one of a formation or a flock, or have followers, so the behaviour knows how to get there.
     agreed_goal
-        Where it is to drive if the task has no goal, (2,) m. Unlike with `goal`, the behaviour keeps its state.
+        Where the behaviour is to drive if neither a trip nor the task has a goal, (2,) m.
     steer
         Returns the velocity or the command. Only the arbiter calls it, at most once per tick, and only if this intent
         wins. If it returns None, the next source drives.
@@ -100,6 +111,7 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     goal: TripGoal | None = None
+    travel: Travel | None = None
     agreed_goal: Array | None = None
     steer: Steer | None = None
     path: Callable[[], Array | None] | None = None
@@ -145,6 +157,8 @@ class Intents:
         The source that drives in this tick or, until the arbiter has run, that drove in the last. None under a stop.
     winner
         The intent of that source. It stays while the robot is stopped.
+    trip
+        The first intent in the table that has a goal, whether or not its source drives; or None.
     yielded_at
         The last tick in which right of way and zones were free to change the velocity.
     detour
@@ -163,6 +177,7 @@ class Intents:
         self.sources: list[MotionSource] = []
         self.driver: Source | None = None
         self.winner = Intent()
+        self.trip: Intent | None = None
         self.yielded_at = -1
         self.detour: Callable[[], Array] | None = None
         self.urgent: Hold | None = None
@@ -184,6 +199,21 @@ class Intents:
     def is_overruled(self, source: Source) -> bool:
         """Return whether a stop or a higher row of the table keeps a source from driving."""
         return self.driver is None or TABLE.index(self.driver) < TABLE.index(source)
+
+    @property
+    def trip_goal(self) -> TripGoal | None:
+        return None if self.trip is None else self.trip.goal
+
+    @property
+    def stay(self) -> float | None:
+        """For how long the robot keeps its right of way at the trip's goal, s; None without a waypoint or a stop."""
+        goal = self.trip_goal
+        return None if goal is None else goal.stay
+
+    def goal(self, task: Task) -> Array | None:
+        """Return the goal of the trip, or else that of the task in force, (3,) m."""
+        goal = self.trip_goal
+        return task.goal if goal is None else np.array(goal.position)
 
     def path(self) -> Array | None:
         """Return the rest of the winner's path, (k, 2) m, or only its end; None if it does not know where it leads."""

@@ -116,7 +116,7 @@ def _report_progress(status: Status, robot: Parts) -> None:
 
 def _report_closed_goal(status: Status, robot: Parts) -> None:
     dock = robot.intents.winner.dock_target()
-    goal = robot.orders.task.goal if dock is None else dock
+    goal = robot.intents.goal(robot.orders.task) if dock is None else dock
     area = "" if goal is None else robot.planner.closed_at(float(goal[0]), float(goal[1]))
     if area:
         status.reason = Reason.BLOCKED

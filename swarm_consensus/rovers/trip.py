@@ -3,8 +3,8 @@
 A robot arrives in three steps. Its setpoint *passes* the destination, its body *is there*, and it has *arrived* once it
 is at rest at the pose. A waypoint needs only the first or the second.
 
-Until the robot is there, either the mission's behaviour drives it to `Trip.goal`, or `Trip.steer` does. At a station
-with an approach corridor, the first two steps concern the entrance.
+Until the robot is there, it travels to `Trip.goal` while no source steers. A source whose trip must not wait for that
+calls `Trip.steer`. At a station with an approach corridor, the first two steps concern the entrance.
 """
 
 from __future__ import annotations
@@ -16,12 +16,11 @@ from typing import Final
 import numpy as np
 from msgspec.structs import replace
 
-from swarm_consensus.motion.behaviour import Situation, straight
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.common.goal_seeking import go_to
 from swarm_consensus.motion.planning.progress import ProgressWatch
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.intents import Intent, Source, TripGoal
 from swarm_consensus.robot.messages import ControllerResult, VelocityCommand
 from swarm_consensus.robot.planning.lazy_situation import whole
 from swarm_consensus.robot.planning.progress_monitor import blocker
@@ -35,7 +34,7 @@ from swarm_consensus.rovers.docking import Docking
 from swarm_consensus.rovers.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.rovers.run_in import RANGE, run_in
 from swarm_consensus.safety.limits import Limit
-from swarm_consensus.utilities.arrays import spatial
+from swarm_consensus.utilities.arrays import Array, spatial
 
 ARRIVAL_RADIUS: Final = 0.3  # m, within which a destination is reached
 BLOCKED_S: Final = 30.0  # without progress, after which a trip is blocked
@@ -48,6 +47,7 @@ _TURNING: Final = 0.2  # rad/s, beyond the noise of odometry
 _FACING: Final = 0.15  # rad
 _WAITING: Final = 0.25  # weight of the time for which a robot waits for right of way, unless it waits for a lost robot
 _DIVERSIONS: Final = (Source.LAY_BY, Source.DEAD_SPOT)
+_IN_COMPANY: Final = (Source.ORDER, Source.ROUTE)  # others may share these trips, so the behaviour finds the way
 
 
 class TripOutcome(Enum):
@@ -113,6 +113,7 @@ class Trip:
     ) -> None:
         self._robot = robot
         self._source = source
+        self._goes_alone = source not in _IN_COMPANY
         self._patience = patience or BLOCKED_S
         self.destination = destination
         position, corridor = destination.position, destination.corridor
@@ -142,17 +143,19 @@ class Trip:
         return self._goal if place is None or self.is_there else TripGoal(spatial(place), 0.0)
 
     def intent(self, takes_pose: bool = True) -> Intent:
-        """Let the mission's behaviour drive there. A trip that `takes_pose` then brings the robot to rest itself.
+        """Travel to the goal. A trip that `takes_pose` then steers the robot to rest, in the row of its source.
 
         It does not take over a robot that passes by on its way into radio contact, which may have little time left.
         """
         positioning = self._positioning
         takes_pose = takes_pose and not self._is_diverted
         awaits_controller = isinstance(positioning, Docking) and positioning.awaits_controller
+        travel = self._travel if self._goes_alone else None
         if self._is_shut:  # only the log can open it
-            return Intent(goal=self.goal, awaits_log=True)
+            return Intent(goal=self.goal, travel=travel, awaits_log=True)
         return Intent(
             goal=self.goal,
+            travel=travel,
             steer=self.override if takes_pose and (self.is_there or self._runs_in or self._is_in_line) else None,
             queues_behind=None if self.is_there else self._queue.awaited,
             takes_turns=self.destination.corridor is not None and self._queue.place is None,
@@ -160,6 +163,13 @@ class Trip:
             has_turn=self._queue.has_turn,
             awaits_controller=self.destination if awaits_controller else None,
         )
+
+    def _travel(self, situation: Situation, goal: Array) -> PreferredVelocity:
+        """Take the shortest path. On the way to a stop, ask linked robots to follow and idle ones to move aside."""
+        preferred = go_to(situation, goal)
+        if self.goal.stay is None:
+            return replace(preferred, pushing=False)
+        return replace(preferred, left=math.dist(situation.position.tolist(), goal.tolist()))
 
     @property
     def _is_shut(self) -> bool:
@@ -341,7 +351,7 @@ class Trip:
         return run_in(config, corridor, pose, speed, self._robot.planner.guidance) if self._runs_in else None
 
     def steer(self, situation: Situation) -> Override:
-        """Return how to move, for a trip that the mission's behaviour does not drive."""
+        """Return how to move, for a source that steers all the way. The path ignores links."""
         if (override := self.override(situation)) is not None:  # its client reports the arrival, with the outcome
             return replace(override, preferred=replace(override.preferred, arrived=False))
         way = replace(whole(situation), waypoint=self._robot.planner.ahead, beside=straight)

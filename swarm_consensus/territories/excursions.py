@@ -158,9 +158,9 @@ class ExcursionControl:
     # Before it leaves
 
     def _stay_together(self, now: TickContext) -> None:
-        excursion, home, task = self._excursion, self._sortie.homeward, self._orders.task
+        excursion, home = self._excursion, self._sortie.homeward
         dock = self._intents.winner.dock_target()
-        goal = task.goal if dock is None else dock
+        goal = self._intents.goal(self._orders.task) if dock is None else dock
         aim = home or (None if goal is None else (float(goal[0]), float(goal[1])))
         excursion.is_held_back = self._links.holds_back(now, aim, excursion.is_held_back)
         if now.tick < self._claims.retry or not self._territories.is_ready or self._life.hold() is not None:
@@ -168,7 +168,7 @@ class ExcursionControl:
         if home is not None:
             excursion.plan = None
         if excursion.plan is None:
-            excursion.plan = self._claims.automatic = self._own_plan(now, home, task.goal if dock is None else None)
+            excursion.plan = self._claims.automatic = self._own_plan(now, home, goal if dock is None else None)
         if excursion.plan is None or (self._planner.is_changing and not excursion.plan.is_urgent):
             return
         if self._claims.begin(now, excursion.plan):
@@ -254,7 +254,7 @@ class ExcursionControl:
             return False
         if plan.is_urgent:
             return self._claims.only_waits(plan) and self._voters.leave_a_quorum()
-        goal = self._orders.task.goal
+        goal = self._intents.goal(self._orders.task)
         return goal is None or not plan.area.distance(shapely.Point(goal[:2])) < _AREA_TOLERANCE
 
     def _work_alone(self, now: TickContext, own: Territory) -> None:

@@ -11,10 +11,9 @@ import pytest
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Task
 from swarm_consensus.robot import intents
-from swarm_consensus.robot.active_orders import TripGoal
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.intents import Intent, Source
+from swarm_consensus.robot.intents import Intent, Source, TripGoal
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.safety.reasons import Reason

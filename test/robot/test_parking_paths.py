@@ -61,7 +61,7 @@ def test_a_goal_in_a_closed_area_is_reported_and_reached_once_it_opens(mission):
     site.run(8)
     assert (rover.status.reason, rover.status.detail) == (Reason.BLOCKED, "parking area 1")
     assert rover.status.errand.startswith("its goal is in parking area 1, which is closed")
-    assert rover.agent.parts.orders.task.goal[1] == 1.2
+    assert rover.agent.parts.intents.goal(rover.agent.parts.orders.task)[1] == 1.2
     site.extra = (pack_notice(Word(site.step // RATE, "r2", "away")),)
     site.run(7)
     assert abs(rover.at - (3.2 + 1.25j)) < 0.3
@@ -84,7 +84,7 @@ def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders):
     area = np.array([[2.0, -1.0], [4.0, -1.0], [4.0, 1.0], [2.0, 1.0]])
     config = replace(orders(fence=10.0 * (area - [3.0, 0.0])), parking=(Prism(area, np.inf),))
     planner, neighbours = PathPlanner(config, wall_clearance(config)), Neighbours(config, 0)
-    planner.reconfigure(config.task, config.fence, config.altitude[1])
+    planner.reconfigure(config.task, config.task.goal, config.fence, config.altitude[1])
     site, kept = LandingSite(config, Geofence(config, planner.clearance), planner), planner.lasting_guidance
     here, goal = np.array([0.0, 0.0, 1.0]), np.array([6.0, 0.0, 1.0])
     shield = Shield(config, neighbours)

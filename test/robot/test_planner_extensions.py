@@ -17,7 +17,7 @@ from swarm_consensus.scenario.reading.find import find_world, load
 
 scenario = load(find_world(sys.argv[1]))
 config = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
-PathPlanner(config, 0.3).reconfigure(config.task, config.fence, config.altitude[1])
+PathPlanner(config, 0.3).reconfigure(config.task, config.task.goal, config.fence, config.altitude[1])
 print(*sys.modules)
 """
 EXTENSIONS = {"flight.overflight", "rovers.path_costs", "rovers.wide_corners", "scanners.mapper"}

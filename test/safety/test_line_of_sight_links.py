@@ -114,7 +114,7 @@ def test_slack_link_diverts_only_a_robot_that_shares_its_goal(behaviour: str, fo
     scenario = parse(text.replace("rendezvous", behaviour), "pillar.yaml")
     config = agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
     planner = PathPlanner(config, 0.3)
-    planner.reconfigure(config.task, config.fence, 3.0)
+    planner.reconfigure(config.task, config.task.goal, config.fence, 3.0)
     assert (planner._same_side.alignment.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1) == follows
 
 

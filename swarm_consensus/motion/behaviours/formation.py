@@ -68,6 +68,7 @@ class Formation:
         self._places = Places(briefing)
         self._altitude = np.full(briefing.dims - 2, briefing.task.altitude)  # (d - 2,) m, starting altitude
         self._planned_slot = -1  # slot with its own planned path, which replaces the path to the centre
+        self._planned_centre: list[float] = []  # m, for which that holds
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         still = np.zeros_like(situation.position)
@@ -129,11 +130,12 @@ class Formation:
             return over
         if guidance.is_direct(situation.position, goal):
             return situation.beside(goal, centre)
-        if self._planned_slot != slot:
+        if self._planned_slot != slot or self._planned_centre != centre.tolist():
             ahead = guidance.waypoint(situation.position, centre)
             if ahead is not centre:
                 return situation.beside(ahead, centre)
             self._planned_slot = slot
+            self._planned_centre = centre.tolist()
         return situation.beside(guidance.waypoint(situation.position, goal), centre)
 
 

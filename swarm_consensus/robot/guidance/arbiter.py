@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.active_orders import TripGoal
-from swarm_consensus.robot.intents import SERVE_TRIPS, Intent, Intents, MotionSource, Source, Steer
+from swarm_consensus.robot.intents import SERVE_TRIPS, Intents, MotionSource, Source, Steer
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.plugins.components import Components
 
@@ -13,31 +12,34 @@ class MotionArbiter:
     def __init__(self, intents: Intents, systems: Components) -> None:
         self._intents = intents
         self._systems = systems
+        self._traveller = Source.MISSION  # the source of `Intents.trip`
 
-    def trip_goal(self) -> TripGoal | None:
-        """Return the first goal in the table, to which the mission's behaviour is to drive."""
-        for intent in self._systems.intents():
-            if intent.goal is not None:
-                return intent.goal
-        return None
+    def choose_trip(self) -> bool:
+        """Record the first trip in the table. Return whether the robot has another goal than before."""
+        intents = self._intents
+        before = intents.trip_goal
+        intents.trip = None
+        for source in self._systems.sources:
+            intent = source.intent()
+            if intent is not None and intent.goal is not None:
+                intents.trip = intent
+                self._traveller = source.source
+                break
+        return intents.trip_goal != before
 
     def choose(self, situation: Situation) -> tuple[Source, Override]:
         """Let the first intent steer that wants to, and record who drives."""
-        trip: tuple[MotionSource, Intent] | None = None
-        for source in self._intents.sources:
+        intents = self._intents
+        for source in intents.sources:
             intent = source.intent()
-            if intent is None:
-                continue
-            if trip is None and intent.goal is not None:
-                trip = source, intent
-            if intent.steer is None:
+            if intent is None or intent.steer is None:
                 continue
             row = source.source
-            driver, winner = trip if trip is not None and row in SERVE_TRIPS else (source, intent)
-            self._intents.driver = driver.source
+            trip = intents.trip if row in SERVE_TRIPS else None
+            intents.driver = row if trip is None else self._traveller
             override = self._steered(source, intent.steer, situation)
             if override is not None:
-                self._intents.winner = winner
+                intents.winner = intent if trip is None else trip
                 return row, override
         raise AssertionError("the mission always steers")
 

@@ -73,7 +73,7 @@ class MotionGuidance:
         self._speed: float = config.roster[config.index].speed
         self.deadlock = DeadlockResolver(config, planner.ahead)
         self.progress = ProgressMonitor(config, planner)
-        self.mission = MissionSource(config, orders, geofence, planner, systems)
+        self.mission = MissionSource(config, orders, geofence, planner, systems, intents)
         self._arbiter = MotionArbiter(intents, systems)
         self._core = CoreSteps(config, shield, tracking, systems, intents, self.mission, self.deadlock)
         self.steps = self._core.table()
@@ -91,7 +91,7 @@ class MotionGuidance:
         self.deadlock.follow(self._config, fleet)
         current = self._orders.current
         if current.take_change():
-            current.follow_trip(self._arbiter.trip_goal())
+            self._arbiter.choose_trip()  # an order brings its own
             if self._geofence.order(current.area):
                 self.mission.follow_fence()
             else:
@@ -104,8 +104,8 @@ class MotionGuidance:
             self._planner.update(now)
             self.mission.resume()
             self._systems.observe(now)
-            if self._orders.current.follow_trip(self._arbiter.trip_goal()):  # a trip has ended or begun
-                self.mission.follow_task()
+            if self._arbiter.choose_trip():
+                self.mission.follow_goal()
 
     @property
     def is_urgent(self) -> bool:

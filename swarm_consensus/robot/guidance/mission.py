@@ -20,8 +20,8 @@ from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.running_behaviour import RunningBehaviour
-from swarm_consensus.robot.intents import Intent, Source
-from swarm_consensus.robot.override import Override
+from swarm_consensus.robot.intents import Intent, Intents, Source
+from swarm_consensus.robot.override import LawOutput, Override
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import LazySituation, whole
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -38,10 +38,16 @@ LEVEL: Final = 0.3  # m, within which an ordered altitude is reached
 
 
 class MissionSource:
-    """Runs the behaviour of the task in force. Call `reconfigure` whenever that task or the geofence has changed."""
+    """Lets the trip travel, or runs the behaviour of the task in force. Tell it of each new task, geofence and goal."""
 
     def __init__(
-        self, config: AgentConfig, orders: ActiveOrders, geofence: Geofence, planner: PathPlanner, systems: Components
+        self,
+        config: AgentConfig,
+        orders: ActiveOrders,
+        geofence: Geofence,
+        planner: PathPlanner,
+        systems: Components,
+        intents: Intents,
     ) -> None:
         self.source = Source.MISSION
         self._config = config
@@ -49,6 +55,7 @@ class MissionSource:
         self._geofence = geofence
         self._planner = planner
         self._systems = systems
+        self._intents = intents
         self._dims = config.vehicle.dims
         self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
         self._speed = config.roster[config.index].speed
@@ -61,7 +68,7 @@ class MissionSource:
 
     def follow_fence(self) -> None:
         """Do `reconfigure` once the planner has the map for a new geofence. Call `resume` in each tick."""
-        self._preparation = self._planner.preparing(self._planned_task(), self._geofence.corners)
+        self._preparation = self._planner.preparing(self._planned_task(), self._planned_goal(), self._geofence.corners)
         self.resume()
 
     def follow_task(self) -> None:
@@ -73,42 +80,65 @@ class MissionSource:
         if self._preparation is not None and resume(self._preparation, self._planner.budget):
             self.reconfigure()
 
-    def _planned_task(self) -> Task:
-        task = self._orders.task
-        if self._dims == 2:
-            return task
-        task = self._at_ordered_altitude(task)
-        highest = self._geofence.band[1] - self._config.vehicle.headroom  # it may have started above an ordered ceiling
-        return dataclasses.replace(task, altitude=min(task.altitude, highest))
+    def follow_goal(self) -> None:
+        """Head for the new goal of a trip, or for the task's once the trip is over.
+
+        Paths hold for one altitude, and a user's behaviour may have taken its goal from the briefing. In all other
+        cases the planner and the behaviour keep what they have learnt.
+        """
+        if self._preparation is not None:
+            return
+        goal = self._planned_goal()
+        if self._task.behaviour in SHIPPED and self._planner.head_for(goal):
+            self._set_goal(goal)
+        else:
+            self.reconfigure()
 
     def reconfigure(self) -> None:
-        """Construct the behaviour for the task and the geofence that are in force."""
+        """Construct the paths and the behaviour for the task and the geofence that are in force."""
         task = self._planned_task()
+        goal = self._planned_goal()
         self._preparation = None
-        self._planner.reconfigure(task, self._geofence.corners, self._geofence.band[1])
+        self._planner.reconfigure(task, goal, self._geofence.corners, self._geofence.band[1])
         self._task = task
+        self._set_goal(goal)
         self.is_base: bool = task.base == self._config.index
-        self._goal = None if task.goal is None else task.goal[: self._dims]
-        follows_goal = task.goal is not None and task.behaviour in WITH_GOAL
         self._stops_at_goal = self.braking < math.inf and task.behaviour in ("go_to", "tasks")
-        self._climbs = self._dims == 3 and self._orders.altitude is not None and not follows_goal
         # The topic of the behaviour's messages includes the geofence, since they may describe the shared area.
         ordered = self._geofence.index
         topic = topic_of(task.behaviour)
         self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
         self.behaviour = RunningBehaviour(self._briefing(), self._config)
 
-    def _at_ordered_altitude(self, task: Task) -> Task:
-        """Apply an ordered altitude, and move an ordered goal into the altitude band and above a wall under it."""
-        orders, level = self._orders, self._geofence.level
-        if orders.altitude is not None:
-            task = dataclasses.replace(task, altitude=level(orders.altitude))
-        if task.goal is None or (orders.altitude is None and not orders.has_goal):
+    def _set_goal(self, goal: Array | None) -> None:
+        self._goal = goal
+        self._shown_goal = None if goal is None else goal[: self._dims]
+        follows_goal = goal is not None and self._task.behaviour in WITH_GOAL
+        self._climbs = self._dims == 3 and self._orders.altitude is not None and not follows_goal
+
+    def _planned_task(self) -> Task:
+        """Return the task in force, for a drone at the altitude that orders and the geofence allow."""
+        task, ordered = self._orders.task, self._orders.altitude
+        if self._dims == 2:
             return task
-        goal = task.goal.copy()
-        goal[2] = goal[2] if orders.has_goal else task.altitude
+        altitude = task.altitude if ordered is None else self._geofence.level(ordered)
+        highest = self._geofence.band[1] - self._config.vehicle.headroom  # it may have started above an ordered ceiling
+        return dataclasses.replace(task, altitude=min(altitude, highest))
+
+    def _planned_goal(self) -> Array | None:
+        """Return the goal of the trip or the task, (3,) m.
+
+        If a drone's goal or altitude was ordered, the goal moves into the altitude band and above a wall under it.
+        """
+        orders, level = self._orders, self._geofence.level
+        goal = self._intents.goal(orders.task)
+        if goal is None or self._dims == 2 or (orders.altitude is None and not orders.has_goal):
+            return goal
+        goal = goal.copy()
+        if orders.altitude is not None and not orders.has_goal:
+            goal[2] = level(orders.altitude)
         goal[2] = self._geofence.above_ground(goal[0], goal[1], self._planner.above_walls(goal, level))
-        return dataclasses.replace(task, goal=goal)
+        return goal
 
     def grow(self) -> None:
         """Tell the behaviour of a longer roster. A user's behaviour without ``grow`` is constructed again."""
@@ -127,9 +157,13 @@ class MissionSource:
     def _steer(self, situation: Situation) -> Override:
         if self._preparation is not None:
             return Override(PreferredVelocity(0.0 * situation.position, arrived=False))
-        behaviour = self.behaviour
-        preferred = behaviour.preferred(situation)
-        law = behaviour.recorded(preferred)
+        behaviour, trip = self.behaviour, self._intents.trip
+        law: LawOutput | None = None
+        if trip is not None and trip.travel is not None and situation.goal is not None:
+            preferred = trip.travel(situation, situation.goal)
+        else:
+            preferred = behaviour.preferred(situation)
+            law = behaviour.recorded(preferred)
         if behaviour.is_assisted and self._stops_at_goal and situation.goal is not None:
             preferred = self._braked(preferred, situation, situation.goal)
         if self._climbs:
@@ -179,11 +213,11 @@ class MissionSource:
         return speed if agreed is None else min(max(float(agreed[0]), 0.0), speed)
 
     def _present_goal(self, setpoint: Array) -> Array | None:
-        """Return the goal, (d,) m: the task's, or else the one that the swarm agrees on. The base has none."""
+        """Return the goal, (d,) m: the trip's or the task's, or else the swarm's agreed one. The base has none."""
         if self.is_base:
             return None
-        if self._goal is not None:  # an operator's goal takes precedence over the swarm's decision
-            return self._goal
+        if self._shown_goal is not None:  # an operator's goal takes precedence over the swarm's decision
+            return self._shown_goal
         place, name = self._systems.agreed_goal(), self._task.agreed_goal
         if place is None and name is not None:
             place = self._systems.value(name)
@@ -192,8 +226,11 @@ class MissionSource:
     def _briefing(self) -> Briefing:
         config, planner = self._config, self._planner
         task, fence, obstacles = self._task, self._geofence.corners, config.obstacles
-        if task.behaviour not in SHIPPED:  # a user's code may write to arrays; the options are its own objects
-            task, fence = deepcopy(task, {id(task.options): task.options}), fence.copy()
+        if task.behaviour not in SHIPPED:
+            task = dataclasses.replace(task, goal=self._goal, stay=self._intents.stay)  # a route's next waypoint
+            # A user's code may write to arrays. The options are its own objects.
+            task = deepcopy(task, {id(task.options): task.options})
+            fence = fence.copy()
             obstacles = tuple([Prism(each.polygon.copy(), each.height) for each in obstacles])
         return Briefing(
             task=task,

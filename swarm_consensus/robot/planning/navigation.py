@@ -49,6 +49,7 @@ class PathPlanner:
     guidance: PathGuide  # the paths among known and sensed obstacles
     _known: ShortestPaths  # those among the known walls and the closed areas
     _task: Task
+    _goal: Array | None  # (3,) m, of the task or of a trip
     _fence: Array  # (m, 2) m, in force
     _ceiling: float  # m
     _space: PlanningSpace
@@ -80,19 +81,20 @@ class PathPlanner:
         self._closed.follow_site()
         self._way_back = None
 
-    def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
-        """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
+    def reconfigure(self, task: Task, goal: Array | None, fence: Array, ceiling: float) -> None:
+        """Reconfigure for a task, its present goal (3,) m, a fence (m, 2) m and a ceiling, m."""
         config = self._config
         self._task = task
+        self._goal = goal
         self._fence = fence
         self._ceiling = ceiling
         self._change = None
-        altitude = _altitude(config, task)
+        altitude = _altitude(config, task, goal)
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
         outer_fence, outside = fence_as_walls(config, fence)
         closed = (*outside, *self._closed.walls)
         self._space = PlanningSpace(altitude, highest, self._walls, closed, outer_fence, self.clearance, self._planners)
-        known = self._shortest_paths(task, outer_fence, closed)
+        known = self._shortest_paths(goal, altitude, outer_fence, closed)
         sensed = self._mapping.reconfigure(known, altitude, fence, self._closed.walls)
         self._known = known
         self.guidance = known if sensed is None else sensed
@@ -100,27 +102,39 @@ class PathPlanner:
         self._paths = self._new_paths() if has_walls else None
         self._same_side = SameSide(config, task, known, sensed)
 
-    def _shortest_paths(self, task: Task, fence: Array, closed: Sequence[Prism]) -> ShortestPaths:
-        """Prepare the paths around the closed areas and the walls; for a drone, the walls that reach its altitude."""
-        lasting = outlines_at(self._walls, _altitude(self._config, task), self.clearance)
+    def head_for(self, goal: Array | None) -> bool:
+        """Change only the goal, (3,) m. Return False if that needs the paths of another altitude, by `reconfigure`."""
+        if _altitude(self._config, self._task, goal) != self._space.altitude:
+            return False
+        self._goal = goal
+        if goal is not None:
+            self._known.prepare(goal)
+        self._same_side.restart()
+        return True
+
+    def _shortest_paths(
+        self, goal: Array | None, altitude: float, fence: Array, closed: Sequence[Prism]
+    ) -> ShortestPaths:
+        """Prepare the paths around the closed areas and the walls; for a drone, the walls that reach an altitude, m."""
+        lasting = outlines_at(self._walls, altitude, self.clearance)
         paths = self._planners.among(lasting, [wall.polygon for wall in closed], fence, self.clearance)
-        if task.goal is not None:
-            paths.prepare(task.goal)
+        if goal is not None:
+            paths.prepare(goal)
         return paths
 
     def _new_paths(self) -> PathsAroundLost:
         return PathsAroundLost(self._space, manoeuvres_for(self._config, self._known, self._geofence))
 
-    def preparing(self, task: Task, ordered: Array, dead: Sequence[Prism] = ()) -> Work[None]:
-        """Build the map for a task and a fence, with all closed areas and these lost robots, for a later use."""
+    def preparing(self, task: Task, goal: Array | None, ordered: Array, dead: Sequence[Prism] = ()) -> Work[None]:
+        """Build the map for a later `reconfigure`, with all closed areas and these lost robots."""
         fence, outside = fence_as_walls(self._config, ordered)
-        altitude = _altitude(self._config, task)
+        altitude = _altitude(self._config, task, goal)
         lasting = outlines_at(self._walls, altitude, self.clearance)
         added = outlines_at((*outside, *self._closed.walls, *dead), altitude, self.clearance)
         yield from self._planners.preparing(lasting, added, fence, self.clearance)
 
     def _preparing_with(self, lost: Sequence[Prism]) -> Work[None]:
-        return self.preparing(self._task, self._fence, lost)
+        return self.preparing(self._task, self._goal, self._fence, lost)
 
     def close(self, region: shapely.Geometry, clearance: float, name: str) -> None:
         """Plan at a clearance, m, from a region, in place of the one closed before. `closed_at` returns its `name`."""
@@ -130,7 +144,7 @@ class PathPlanner:
 
     def _following_closures(self) -> Work[None]:
         yield from self._preparing_with(())
-        self.reconfigure(self._task, self._fence, self._ceiling)
+        self.reconfigure(self._task, self._goal, self._fence, self._ceiling)
 
     @property
     def is_changing(self) -> bool:
@@ -291,7 +305,8 @@ class PathPlanner:
     def back_inside(self, aim: Array) -> Way:
         """Return the waypoint function from outside an ordered geofence to a point inside, (3,) m."""
         if self._way_back is None:
-            known = self._shortest_paths(Task("go_to", goal=aim), self._config.fence, self._closed.parking)
+            altitude = 0.0 if self._dims == 2 else float(aim[2])
+            known = self._shortest_paths(aim, altitude, self._config.fence, self._closed.parking)
             self._way_back = self._mapping.way_back(known)
         return self._way_back.waypoint
 
@@ -311,8 +326,8 @@ class PathPlanner:
         return self._same_side.waypoint(context, ahead, goal)
 
 
-def _altitude(config: AgentConfig, task: Task) -> float:
+def _altitude(config: AgentConfig, task: Task, goal: Array | None) -> float:
     """Return the planning altitude, m: the goal's or the robot's own, or 0 if it must keep ground robots in sight."""
     if config.vehicle.dims == 2 or (task.grounded and config.blocking):
         return 0.0
-    return task.altitude if task.goal is None else float(task.goal[2])
+    return task.altitude if goal is None else float(goal[2])

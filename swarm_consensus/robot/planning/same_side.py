@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from swarm_consensus.motion.behaviour import Task
@@ -24,9 +25,16 @@ class SameSide:
         walls_block = bool(config.blocking) or (has_map and config.walls_block)
         links_pass_walls = not walls_block or bool(config.wall_ranges)
         is_patient = task.behaviour == "go_to" and not links_pass_walls and not has_map
-        self.alignment = HomotopyAlignment(config.index, known, config.obstacles, links_pass_walls, sensed, is_patient)
+        self._new_alignment = partial(
+            HomotopyAlignment, config.index, known, config.obstacles, links_pass_walls, sensed, is_patient
+        )
+        self.alignment = self._new_alignment()
         self._guidance: PathGuide = known if sensed is None else sensed
         self._is_link_a_path = not links_pass_walls and not has_map
+
+    def restart(self) -> None:
+        """Forget whom the robot follows, since that depends on its goal."""
+        self.alignment = self._new_alignment()
 
     def update(self, context: TickContext) -> None:
         """Note the robots whose links hold this one back."""

@@ -243,7 +243,7 @@ class RightOfWay(SystemComponent):
         self._mobile_at = now
         situation = self._robot.situation(context)
         stalled, plans = self._stalled(now, x, y, preferred), self._plans(context.tick)
-        self._is_wedged = stalled > STALLED and self._robot.active_orders.task.stay is not None
+        self._is_wedged = stalled > STALLED and self._robot.intents.stay is not None
         target = diversion or self._targets.own(path, situation, preferred, plans.values())
         if target is None and not self._is_involved(context, stalled, preferred, plans):
             self._end_trip()

@@ -26,7 +26,7 @@ _SAME: Final = 0.02  # m, within which two targets are one
 class TargetKind(Enum):
     DOCK = auto()  # the robot keeps its right of way there
     STEERED = auto()  # a source or a zone steers the robot there, and keeps its altitude
-    GOAL = auto()  # of this robot alone, to which its behaviour drives
+    GOAL = auto()  # of this robot alone: that of its trip or its behaviour
     SHARED = auto()  # it travels with others, or without a goal, and announces a plan only among other robots
 
 
@@ -61,7 +61,7 @@ class TargetFinder:
         self, path: Array | None, situation: Situation, preferred: PreferredVelocity, plans: Iterable[MotionPlan]
     ) -> TrafficTarget | None:
         """Return the target of a robot that travels on its own. `path` is that of the winning intent, (1, 2) m."""
-        stay, winner = self._robot.active_orders.task.stay, self._robot.intents.winner
+        stay, winner = self._robot.intents.stay, self._robot.intents.winner
         if path is None:
             goal = self._own_goal(situation, preferred, plans)
             if goal is None:
@@ -78,10 +78,10 @@ class TargetFinder:
     def _own_goal(
         self, situation: Situation, preferred: PreferredVelocity, plans: Iterable[MotionPlan]
     ) -> Array | None:
-        """Return the behaviour's goal, (d,) m; None if the robot travels with others, or leads them."""
-        goal, task = situation.goal, self._robot.active_orders.task
-        is_stop = task.stay is not None
-        goes_alone = task.behaviour == "go_to" or (task.behaviour == "tasks" and is_stop)
+        """Return the goal of the trip or the behaviour, (d,) m; None if the robot travels with others or leads."""
+        goal, behaviour = situation.goal, self._robot.active_orders.task.behaviour
+        is_stop = self._robot.intents.stay is not None
+        goes_alone = behaviour == "go_to" or (behaviour == "tasks" and is_stop)
         if goal is None or not goes_alone or self._robot.geofence.outside:
             return None
         if is_stop:
@@ -95,7 +95,7 @@ class TargetFinder:
     def shared(self, situation: Situation, preferred: PreferredVelocity, rest: Array) -> TrafficTarget:
         """Return the target of any other robot. `rest`, (d,) m, is where it should be if its behaviour is idle."""
         place = rest if is_idle(preferred) else self._heading_for(situation, preferred)
-        return TrafficTarget(place, TargetKind.SHARED, self._robot.active_orders.task.stay)
+        return TrafficTarget(place, TargetKind.SHARED, self._robot.intents.stay)
 
     def _heading_for(self, situation: Situation, preferred: PreferredVelocity) -> Array:
         target = behaviour_target(self._robot.planner, situation, preferred, _ALIGNED)

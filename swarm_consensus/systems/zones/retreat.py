@@ -128,7 +128,8 @@ class ZoneRetreat:
     def _is_idle(self, context: TickContext, way: Array | None, remaining: float) -> bool:
         task, rests = self._robot.active_orders.task, math.hypot(*context.moves) < _RESTS
         is_parked = way is None or (task.behaviour == "tasks" and remaining < _PLACE_TOLERANCE and rests)
-        return is_parked and task.stay is None and self._robot.intents.winner.dock_target() is None
+        intents = self._robot.intents
+        return is_parked and intents.stay is None and intents.winner.dock_target() is None
 
     def _exit(self, here: Array) -> Array:
         if self._before is None:  # it has started inside

@@ -233,7 +233,7 @@ def test_ways_in_an_ordered_fence_are_those_of_a_map_made_for_it() -> None:
     wall = Prism(np.array([[-1.0, -2.0], [0.5, -2.0], [0.5, 1.0], [-1.0, 1.0]]), 2.0)
     ordered = np.array([[-4.0, -3.5], [3.5, -4.0], [4.0, 3.0], [0.0, 2.8], [-3.5, 4.0]])
     planner = PathPlanner(replace(CONFIG, obstacles=(wall,)), CLEAR)
-    planner.reconfigure(Task("go_to", goal=np.array([3.0, 0.0, 0.0])), ordered, 3.0)
+    planner.reconfigure(Task("go_to"), np.array([3.0, 0.0, 0.0]), ordered, 3.0)
     anew = planner_for([wall.polygon], ordered, CLEAR)
     free = shapely.Polygon(ordered).buffer(-CLEAR - 0.01).difference(shapely.Polygon(wall.polygon).buffer(CLEAR + 0.01))
     spots = np.random.default_rng(0).uniform(-4.0, 4.0, (60, 2))

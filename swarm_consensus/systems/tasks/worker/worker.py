@@ -299,5 +299,5 @@ class TaskWorker:
                 return intent
         else:
             intent = execution.intent()
-            intent = intent if execution is self.steering else Intent(goal=intent.goal)
+            intent = intent if execution is self.steering else Intent(goal=intent.goal, travel=intent.travel)
         return replace(intent, awaits_log=True) if self.absence.awaits_log else intent
