@@ -75,9 +75,11 @@ class Delegation:
 
     def observe(self, context: TickContext) -> None:
         """Take the controller's report. The goal is withdrawn unless `steer` states it again."""
-        state, given = self._state, context.external
+        state = self._state
+        given = context.external
         self._time = context.tick * self._config.period
-        self._attempt = None if state.goal is None else self._attempt
+        if state.goal is None:
+            self._attempt = None
         self._intents.detour = None
         state.goal = None
         if self._failure is not None and self._time > self._failure.retry_at + _FORGOTTEN_S:
@@ -93,7 +95,9 @@ class Delegation:
         state.speed_limit = limit if limit < self._top_speed else 0.0  # Nav2 would speed up to a higher one
 
     def _take(self, report: ControllerReport, context: TickContext) -> None:
-        state, attempt, why = self._state, self._attempt, report.unavailable
+        state = self._state
+        attempt = self._attempt
+        why = report.unavailable
         stops = bool(why) and self._time >= self._manual_until  # a person may still drive the robot away
         state.unavailable = Hold(Reason.NO_CONTROLLER, f"stopped: {why}") if stops else None
         if attempt is None:
@@ -107,7 +111,8 @@ class Delegation:
             self._end(attempt, ControllerResult(attempt.first, "the controller, which sends no commands"), context)
 
     def _take_command(self, attempt: _Attempt, command: VelocityCommand) -> None:
-        forward, turn = float(command.linear[0]), command.yaw_rate
+        forward = float(command.linear[0])
+        turn = command.yaw_rate
         moves = 0.0 < abs(forward) + abs(turn) < math.inf
         attempt.command = VelocityCommand(np.array((forward, 0.0, 0.0)), turn) if moves else STOP
         attempt.heard = self._time
@@ -123,7 +128,8 @@ class Delegation:
         self._state.docking_error = None
 
     def _end(self, attempt: _Attempt, result: ControllerResult, context: TickContext) -> None:
-        goal, state = attempt.goal, self._state
+        goal = attempt.goal
+        state = self._state
         self._attempt = None
         if goal.action is ControllerAction.DOCK and not result.error:
             result = self._checked_docking(goal, result, context)
@@ -186,7 +192,8 @@ class Delegation:
 
     def _place_to_leave(self, context: TickContext, leaves: bool) -> Destination | None:
         """Return the place from which the controller is to undock. The robot does by itself what that leaves undone."""
-        attempt, failure = self._attempt, self._failure
+        attempt = self._attempt
+        failure = self._failure
         if self._clearing is not None:
             return None
         if attempt is not None and attempt.goal.action is ControllerAction.UNDOCK:
@@ -194,9 +201,11 @@ class Delegation:
             assert place is not None and place.corridor is not None  # noqa: PT018
             is_out = _distance(place, context) > place.corridor.length + MOUTH
             return place if leaves or (context.corridor is None and not is_out) else None
-        if leaves and failure is not None and failure.goal.action is ControllerAction.UNDOCK:
+        if not leaves:
+            return None
+        if failure is not None and failure.goal.action is ControllerAction.UNDOCK:
             return failure.goal.place
-        for place in self._config.places.values() if leaves else ():
+        for place in self._config.places.values():
             if place.is_controlled and place.corridor == context.corridor:
                 return place if _distance(place, context) <= docked_within(self._config, place) else None
         return None
@@ -206,19 +215,20 @@ class Delegation:
         if attempt is None or attempt.goal.action is not action or attempt.goal.place is not place:
             attempt = self._begin(action, place=place)
         override = commanded(self._command(attempt), pose.heading)
-        return replace(
-            override, corridor=place.corridor if action is ControllerAction.DOCK else None, cause=self._cause
-        )
+        corridor = place.corridor if action is ControllerAction.DOCK else None
+        return replace(override, corridor=corridor, cause=self._cause)
 
     # Paths
 
     def _follow(
         self, context: TickContext, pose: VehiclePose, preferred: PreferredVelocity, own: Override | None
     ) -> Override | None:
-        attempt, speed = self._attempt, math.hypot(*preferred.velocity)
+        attempt = self._attempt
+        speed = math.hypot(*preferred.velocity)
         rover = self._shield.filter.find(RoverRule)
         creeps = rover is not None and rover.body.creeps
-        attempt = attempt if attempt is not None and attempt.goal.action is ControllerAction.FOLLOW else None
+        if attempt is not None and attempt.goal.action is not ControllerAction.FOLLOW:
+            attempt = None
         # The controller may have stopped for an obstacle that only it can see, so the robot must not drive on alone.
         is_refused = self._failure is not None and self._failure.goal.action is ControllerAction.FOLLOW
         runs_in = own is not None and own.command is not None and not own.waits
@@ -228,7 +238,12 @@ class Delegation:
             self._planned = self._time
             self._path = self._plan(context, pose, preferred, own)
         path = self._path
-        shortest = _SLOW if is_refused else _SHORTEST if attempt is None or runs_in else HANDOVER
+        if is_refused:
+            shortest = _SLOW
+        elif attempt is None or runs_in:
+            shortest = _SHORTEST
+        else:
+            shortest = HANDOVER
         if path is None or path.length < shortest:
             return Override(preferred, command=STOP, cause=self._cause) if is_refused else None
         if attempt is None:
@@ -237,7 +252,8 @@ class Delegation:
             attempt.replace_path(self._next_number(), path)
         command = self._command(attempt)
         share = 1.0 if runs_in else speed / max(abs(float(command.linear[0])), speed)  # traffic may slow the robot
-        command = command if share == 1.0 else VelocityCommand(share * command.linear, share * command.yaw_rate)
+        if share != 1.0:
+            command = VelocityCommand(share * command.linear, share * command.yaw_rate)
         return Override(preferred, command=command, cause=self._cause or (None if own is None else own.cause))
 
     def _plan(
@@ -253,7 +269,8 @@ class Delegation:
             route = None if target is None else target[None]
         if route is None:
             return None
-        route = way_to(self._planner, context.reference[:2], route[0, :2]) if len(route) == 1 else route
+        if len(route) == 1:
+            route = way_to(self._planner, context.reference[:2], route[0, :2])
         path = ControllerPath(np.vstack((pose.position[:2], route[1:, :2])), self._planner.guidance)
         return path if len(path.points) > 1 else None
 

@@ -30,6 +30,7 @@ _OVERDUE_S: Final = 15.0  # for which a station is free before the robots ahead 
 _OCCUPIES: Final = 0.6  # m from a destination, plus the length of its corridor, within which a robot is using it
 _CLEAR: Final = 0.7  # m from the corridor, at which a robot that leaves is under way
 _LEAVING_S: Final = 6.0  # that it may take for that
+_AT_ENTRANCE: Final = 0.3  # m from it, within which a body in the scans is using the station
 _MOVING: Final = 0.1  # m/s
 _THIN: Final = 0.001  # m
 
@@ -94,7 +95,9 @@ class DestinationQueue:
 
     def _is_in_use(self, context: TickContext) -> bool:
         """Return whether another robot is taking its turn. It must be the nearer one, or both could wait for ever."""
-        neighbours, corridor, tick = context.neighbours, self._destination.corridor, context.tick
+        neighbours = context.neighbours
+        corridor = self._destination.corridor
+        tick = context.tick
         point = self._destination.position[:2].tolist()
         reach = _OCCUPIES + (0.0 if corridor is None else corridor.length)
         within = min(reach, math.dist(context.here.numbers[:2], point))
@@ -109,7 +112,9 @@ class DestinationQueue:
         """Wait at a distance for rivals that cannot be heard, and return their number."""
         if self._robot.config.teammates is None:
             return 0
-        here, point, passing = context.reference[:2], self._destination.position[:2], context.neighbours.widest + ROOM
+        here = context.reference[:2]
+        point = self._destination.position[:2]
+        passing = context.neighbours.widest + ROOM
         distance = math.dist(here, point)
         users = self._unheard_users(context) if _OCCUPIES < distance < passing + _LOOKOUT else []
         if not users:
@@ -123,21 +128,29 @@ class DestinationQueue:
 
     def _line_up(self, context: TickContext, corridor: ApproachCorridor) -> int:
         """Choose where to wait for a station, and return the number of rivals that go first."""
-        here, places, entrance = context.reference[:2], _places(context), np.array(corridor.point(-corridor.length))
-        self._origin = here.copy() if self._origin is None else self._origin
-        distance, passing = math.dist(here, entrance), context.neighbours.widest + ROOM
+        here = context.reference[:2]
+        places = _places(context)
+        entrance = np.array(corridor.point(-corridor.length))
+        if self._origin is None:
+            self._origin = here.copy()
+        distance = math.dist(here, entrance)
+        passing = context.neighbours.widest + ROOM
         is_near = self.place is not None or distance < passing + _EARLY
         users = self._users(context, corridor, places) if is_near else []
         if users and self.place is None and distance > passing + _LOOKOUT:  # one that leaves will have gone by then
             users = [robot for robot in users if not _leaves(context, corridor, robot)]
         if not users and distance < passing + _LOOKOUT:
             users = self._unheard_users(context)
-        self._free = 0.0 if users else self._free + self._robot.config.period * (self.place is not None)
+        if users:
+            self._free = 0.0
+        elif self.place is not None:
+            self._free += self._robot.config.period
         present = [robot for robot in places if robot not in context.neighbours.lost] if is_near else []
         nearer = [robot for robot in present if math.dist(places[robot], entrance) < distance]
-        rivals, guide = self._rivals() if nearer else (), self._robot.planner.guidance
-        first = [robot for robot in nearer if robot in rivals and robot not in users and self._free < _OVERDUE_S]
-        first = [robot for robot in first if _has_way(guide, np.array(places[robot]), entrance, passing)]
+        rivals = self._rivals() if nearer and self._free < _OVERDUE_S else ()
+        queued = [robot for robot in nearer if robot in rivals and robot not in users]
+        guide = self._robot.planner.guidance
+        first = [robot for robot in queued if _has_way(guide, np.array(places[robot]), entrance, passing)]
         if not (users or first) or is_in_corridor(corridor, here.tolist()):
             self.place = None
         elif self.place is None or (len(first) != self._rank and context.tick % self._robot.config.rate == 0):
@@ -158,7 +171,9 @@ class DestinationQueue:
     def _choose_place(self, context: TickContext, corridor: ApproachCorridor, rank: int, ahead: int) -> None:
         """Unless more is known, the robot `ahead` is expected to leave towards where this one has come from."""
         assert self._origin is not None
-        config, planner, apart = self._robot.config, self._robot.planner, context.neighbours.widest
+        config = self._robot.config
+        planner = self._robot.planner
+        apart = context.neighbours.widest
         entrance = np.array(corridor.point(-corridor.length))
         ways: list[Array] = []
         for end in self._onward(ahead) or [self._origin]:
@@ -181,11 +196,13 @@ class DestinationQueue:
         Two may come from opposite sides, so the one with the higher index also waits for a body that is merely near.
         That may be any robot, so it does this for a limited time.
         """
-        config, rivals = self._robot.config, () if self._robot.config.teammates is None else self._rivals()
+        config = self._robot.config
+        rivals = () if config.teammates is None else self._rivals()
         unheard = [robot for robot in rivals if context.neighbours.newest(robot) < context.tick - config.max_age]
         if not unheard or self._sees_a_body(context):
             return unheard
-        self._deferred += config.period * (self.place is not None)
+        if self.place is not None:
+            self._deferred += config.period
         defers = min(unheard) < config.index and self._deferred < _OVERDUE_S
         return unheard if defers and self._sees_a_body(context, is_wide=True) else []
 
@@ -196,19 +213,21 @@ class DestinationQueue:
         return self._lookouts[is_wide].sees_a_body(context)
 
     def _watched_area(self, context: TickContext, is_wide: bool) -> shapely.Geometry:
-        corridor, radius = self._destination.corridor, self._robot.config.vehicle.radius
+        corridor = self._destination.corridor
+        radius = self._robot.config.vehicle.radius
         if corridor is None:
-            return shapely.Point(self._destination.position[:2]).buffer(
-                context.neighbours.widest if is_wide else radius
-            )
+            reach = context.neighbours.widest if is_wide else radius
+            return shapely.Point(self._destination.position[:2]).buffer(reach)
         way_in = centre_line(corridor)
-        entrance = shapely.get_point(way_in, 0).buffer(context.neighbours.widest + ROOM if is_wide else 0.3)
+        reach = context.neighbours.widest + ROOM if is_wide else _AT_ENTRANCE
+        entrance = shapely.get_point(way_in, 0).buffer(reach)
         return way_in.buffer(radius, cap_style="flat").union(entrance)
 
 
 def _leaves(context: TickContext, corridor: ApproachCorridor, robot: int) -> bool:
     """Return whether a robot moves out of a corridor, or is at its entrance and does not move in."""
-    (u, v, _), places = context.neighbours.velocity(robot), context.neighbours.places
+    u, v, _ = context.neighbours.velocity(robot)
+    places = context.neighbours.places
     inwards = u * math.cos(corridor.heading) + v * math.sin(corridor.heading)
     is_outside = corridor.coordinates(places.x[robot], places.y[robot])[0] < -corridor.length
     return inwards < (_MOVING if is_outside else -_MOVING)

@@ -48,7 +48,7 @@ class Docking:
         self._stopping: Positioning | None = None  # at the end
         self._is_lined_up = False
         self._backs_out = False
-        self._turned = math.pi * corridor.backwards  # rad, from the way in to its heading
+        self._turned = math.pi if corridor.backwards else 0.0  # rad, from the way in to its heading
         self._must_look = corridor.backwards and not _sees_behind(config)  # at the floor over which it will reverse
         self._ahead = -math.inf  # m beyond the pose, smoothed
         self.remaining = math.inf  # m
@@ -67,7 +67,8 @@ class Docking:
 
         A rover that `is_tied` by a link or an old state keeps pulling: another attempt would end at the same place.
         """
-        corridor, stopping = self._corridor, self._stopping
+        corridor = self._corridor
+        stopping = self._stopping
         # An external controller may back out for another attempt.
         handover = -MOUTH if self.awaits_controller and self._controller.is_used else _HANDOVER
         self.awaits_controller = False
@@ -85,7 +86,8 @@ class Docking:
             return replace(self._await_controller(pose, ahead), corridor=corridor)
         if stopping is None:
             return replace(self._drive_in(pose, ahead), corridor=corridor)
-        was_done, override = stopping.is_done, stopping.step(pose, setpoint, np.array((corridor.x, corridor.y)))
+        was_done = stopping.is_done
+        override = stopping.step(pose, setpoint, np.array((corridor.x, corridor.y)))
         if stopping.is_done and not was_done and not self._is_controlled:
             self._check(*corridor.coordinates(*stopping.rest.position[:2].tolist()))
         return replace(override, corridor=corridor)
@@ -99,14 +101,15 @@ class Docking:
 
     def _line_up(self, pose: VehiclePose, ahead: float, left: float) -> Override:
         """Drive to the entrance and face the corridor. The rover is `ahead` and `left` of the entrance, m."""
-        corridor, tolerance = self._corridor, _LINED_UP * (2.0 if self._is_lined_up else 1.0)
+        corridor = self._corridor
+        tolerance = _LINED_UP * (2.0 if self._is_lined_up else 1.0)
         self._is_lined_up = abs(left) < tolerance and -tolerance - MOUTH < ahead < tolerance + _LINED_UP
         self._watch.restart()
         if not self._is_lined_up:
             return commanded(self._to_entrance(pose, ahead, left), pose.heading)
         turned = 0.0 if self._must_look else self._turned
         angle = _course_error(self._config, corridor, pose, 1.0, turned)
-        distance = 0.0 if self._must_look else max(MOUTH - ahead, 0.0) * (ahead < 0.0)
+        distance = MOUTH - ahead if ahead < 0.0 and not self._must_look else 0.0
         override = commanded(self._steering.command(-distance if turned else distance, angle, SPEED), pose.heading)
         off = math.remainder(corridor.heading + turned - pose.heading, math.tau)
         is_facing = min(abs(off), abs(angle)) < _FACING
@@ -130,8 +133,10 @@ class Docking:
         An external controller says so, and its commands replace this one. Those of a user's program take precedence,
         so that program is silent whenever this runs.
         """
-        controller, is_near = self._controller, ahead > -docked_within(self._config, self._destination)
-        if controller.docked is self._destination if controller.is_used else is_near:
+        controller = self._controller
+        is_near = ahead > -docked_within(self._config, self._destination)
+        is_docked = controller.docked is self._destination if controller.is_used else is_near
+        if is_docked:
             self._stopping = Positioning(self._config, math.inf, None, math.inf, is_close=True)
         self.awaits_controller = self._stopping is None
         name = self._destination.name
@@ -139,22 +144,28 @@ class Docking:
         return replace(commanded(STOP, pose.heading), cause=cause if self.awaits_controller else None)
 
     def _drive_in(self, pose: VehiclePose, ahead: float) -> Override:
-        vehicle, angle = self._config.vehicle, _course_error(self._config, self._corridor, pose, 1.0, self._turned)
+        vehicle = self._config.vehicle
+        angle = _course_error(self._config, self._corridor, pose, 1.0, self._turned)
         self._watch.elapse(self._config.period)
         self._watch.approach(abs(angle) - ahead)
-        ahead, coasting = self._smoothed(pose, ahead), math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
+        ahead = self._smoothed(pose, ahead)
+        coasting = math.hypot(*pose.velocity) * (vehicle.lag + self._config.period)
         if ahead + coasting > 0.0 or self._watch.idle > _STUCK_S:
-            angles = self._corridor.docked_heading, self._destination.within_angle
-            self._stopping = Positioning(self._config, math.inf, *angles, is_close=True)
-        distance = min(max(0.8 * self._within, _BEYOND[0]), _BEYOND[1]) - ahead - coasting
+            heading = self._corridor.docked_heading
+            self._stopping = Positioning(self._config, math.inf, heading, self._destination.within_angle, is_close=True)
+        beyond = min(max(0.8 * self._within, _BEYOND[0]), _BEYOND[1])
+        distance = beyond - ahead - coasting
         return commanded(self._steering.command(-distance if self._turned else distance, angle, SPEED), pose.heading)
 
     def _smoothed(self, pose: VehiclePose, ahead: float) -> float:
         """Filter the position along the corridor, m. One noisy sample beyond the pose would end the drive."""
-        heading, period = self._corridor.heading, self._config.period
+        heading = self._corridor.heading
+        period = self._config.period
         predicted = self._ahead + period * (pose.velocity[0] * math.cos(heading) + pose.velocity[1] * math.sin(heading))
-        is_continuous = abs(ahead - predicted) < _LINED_UP
-        self._ahead = predicted + min(period / _SMOOTHING_S, 1.0) * (ahead - predicted) if is_continuous else ahead
+        if abs(ahead - predicted) < _LINED_UP:
+            self._ahead = predicted + min(period / _SMOOTHING_S, 1.0) * (ahead - predicted)
+        else:  # the first sample, or a jump of the localisation
+            self._ahead = ahead
         return self._ahead
 
 
@@ -166,7 +177,8 @@ def docked_within(config: AgentConfig, place: Destination) -> float:
 
 def leaving(config: AgentConfig, corridor: ApproachCorridor, pose: VehiclePose) -> Override:
     """Return how a rover leaves a corridor: as it came, but a disc that cannot see behind itself turns round."""
-    steering, must_turn = UnicycleSteering(config), config.vehicle.footprint is None and not _sees_behind(config)
+    steering = UnicycleSteering(config)
+    must_turn = config.vehicle.footprint is None and not _sees_behind(config)
     reverses = not (corridor.backwards or must_turn)
     angle = _course_error(config, corridor, pose, -1.0, 0.0 if reverses else math.pi)
     distance = corridor.coordinates(pose.position[0], pose.position[1])[0] + corridor.length + 2.0 * MOUTH

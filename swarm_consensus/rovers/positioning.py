@@ -43,7 +43,8 @@ class UnicycleSteering:
 
     def command(self, distance: float, angle: float, speed: float) -> VelocityCommand:
         """Return the command to turn by an angle, rad, and drive a distance, m, forwards or backwards, once aligned."""
-        forward = min(max(self.gain * distance, -speed), speed) * max(1.0 - (angle / _ALIGNED) ** 2, 0.0)
+        alignment = max(1.0 - (angle / _ALIGNED) ** 2, 0.0)
+        forward = min(max(self.gain * distance, -speed), speed) * alignment
         rate = min(max(self.gain * angle, -self.yaw_rate), self.yaw_rate)
         return VelocityCommand(np.array((forward, 0.0, 0.0)), rate)
 
@@ -103,8 +104,8 @@ class Positioning:
         self.remaining = off + abs(self._angle)
         self._advance(pose, math.dist(setpoint, aim), off, target)
         if self._stage is _Stage.CLOSING or vehicle.dims == 3:  # a multirotor holds its position against the wind
-            speed = _SPEED * (self._stage is _Stage.CLOSING)
-            velocity = saturate(2.0 * (aim - setpoint), speed) if speed else np.zeros(len(aim))
+            is_closing = self._stage is _Stage.CLOSING
+            velocity = saturate(2.0 * (aim - setpoint), _SPEED) if is_closing else np.zeros(len(aim))
             preferred = PreferredVelocity(velocity, arrived=self.is_done, keeps_course=True)
             return Override(preferred, yields=False, heading=self._heading)
         command = STOP
@@ -116,7 +117,8 @@ class Positioning:
 
     def _advance(self, pose: VehiclePose, gap: float, off: float, target: Array) -> None:
         """Choose the stage. `gap` is the setpoint's distance from its aim, and `off` the vehicle's from the target."""
-        stage, period = self._stage, self._config.period
+        stage = self._stage
+        period = self._config.period
         if stage is _Stage.CLOSING:
             self._closing.elapse(period)
             self._closing.approach(gap)

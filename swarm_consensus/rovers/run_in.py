@@ -36,28 +36,34 @@ def run_in(
 
     None if the rover has reached the axis at the entrance, or if there is no room for the arc.
     """
-    vehicle, delay = config.vehicle, config.vehicle.lag + config.period
+    vehicle = config.vehicle
+    delay = config.vehicle.lag + config.period
     position = complex(*pose.position[:2]) + delay * complex(*pose.velocity[:2])  # when the command takes effect
     heading = pose.heading + delay * float(pose.odometry.angular_velocity[2])
     ahead, left = corridor.coordinates(position.real, position.imag)
-    side, radius = math.copysign(1.0, left), max(SPEED / (_TURNING * vehicle.yaw_rate), _LEAST_RADIUS)
+    side = math.copysign(1.0, left)
+    radius = max(SPEED / (_TURNING * vehicle.yaw_rate), _LEAST_RADIUS)
     here = complex(ahead + corridor.length + _STRAIGHT, abs(left))  # from the end of the arc, mirrored to the left
     inward = side * math.remainder(corridor.heading - heading, math.tau)  # rad by which it heads for the axis
-    from_centre, is_aligned = here - 1j * radius, here.imag < _ON_AXIS and abs(inward) < _ALONG_AXIS
-    is_past = here.real > (_STRAIGHT - 0.5 * MOUTH if is_aligned else _STRAIGHT) and here.imag < radius
+    from_centre = here - 1j * radius
+    is_aligned = here.imag < _ON_AXIS and abs(inward) < _ALONG_AXIS
+    finish = _STRAIGHT - 0.5 * MOUTH if is_aligned else _STRAIGHT  # m from the end of the arc
+    is_past = here.real > finish and here.imag < radius
     if is_past or abs(from_centre) < _INSIDE * radius:
         return None
     before = math.sqrt(max(abs(from_centre) ** 2 - radius * radius, 0.0))  # m to the arc
     on_arc = min(math.acos(max(1.0 - here.imag / radius, -1.0)), here.imag / _LOOKAHEAD)
     tangent = (math.atan2(radius, before) - cmath.phase(-from_centre)) % math.tau
     if before < _AT_ARC or (here.real > -_AT_ARC and here.imag < radius):
-        before, tangent = 0.0, max(inward, min(on_arc, _ROLLING))
+        before = 0.0
+        tangent = max(inward, min(on_arc, _ROLLING))
     elif tangent > math.tau - _ALONG_AXIS:  # it is on the axis
         tangent = 0.0
     if before and not (tangent < _WIDEST and _has_room(corridor, position, side * tangent, before, guide)):
         return None
     error = math.remainder(min(tangent, on_arc) - inward, math.tau)
-    fastest = min(math.sqrt(SPEED * SPEED + 2.0 * EASE * min(vehicle.braking, _BRAKING) * before), speed)
+    braking = EASE * min(vehicle.braking, _BRAKING)
+    fastest = min(math.sqrt(SPEED * SPEED + 2.0 * braking * before), speed)
     forward = fastest * max(1.0 - (error / _ROLLING) ** 2, 0.0)
     curving = forward / radius * min(max(inward, 0.0) / _ROLLING, 1.0) if on_arc <= tangent else 0.0
     rate = side * (curving - UnicycleSteering(config).gain * error)

@@ -19,7 +19,8 @@ class StationLookout:
     """A robot with a scanner watches an `area`. Its map tells which returns are those of known walls."""
 
     def __init__(self, robot: RobotContext, area: shapely.Geometry) -> None:
-        config, site = robot.config, robot.planner.map
+        config = robot.config
+        site = robot.planner.map
         assert site is not None
         self._site = site
         self._area = area

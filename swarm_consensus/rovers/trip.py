@@ -116,7 +116,8 @@ class Trip:
         self._goes_alone = source not in _IN_COMPANY
         self._patience = patience or BLOCKED_S
         self.destination = destination
-        position, corridor = destination.position, destination.corridor
+        position = destination.position
+        corridor = destination.corridor
         if corridor is not None:
             position = np.array((*corridor.point(-corridor.length), position[2]))
         self._goal = TripGoal(spatial(position), None if stay is None else stay + _SETTLES_S)  # the body lags
@@ -153,10 +154,11 @@ class Trip:
         travel = self._travel if self._goes_alone else None
         if self._is_shut:  # only the log can open it
             return Intent(goal=self.goal, travel=travel, awaits_log=True)
+        steers = takes_pose and (self.is_there or self._runs_in or self._is_in_line)
         return Intent(
             goal=self.goal,
             travel=travel,
-            steer=self.override if takes_pose and (self.is_there or self._runs_in or self._is_in_line) else None,
+            steer=self.override if steers else None,
             queues_behind=None if self.is_there else self._queue.awaited,
             takes_turns=self.destination.corridor is not None and self._queue.place is None,
             has_queued=self._queue.has_queued,
@@ -174,13 +176,15 @@ class Trip:
     @property
     def _is_shut(self) -> bool:
         """Whether the robot obeys two versions of the site, and one of them lacks the destination's corridor."""
-        config, corridor = self._robot.config, self.destination.corridor
+        config = self._robot.config
+        corridor = self.destination.corridor
         return bool(config.joint) and corridor is not None and corridor not in config.corridors
 
     @property
     def _is_in_line(self) -> bool:
         """Whether a differential drive is at its place in the queue of a station, and need not return into contact."""
-        place, context = self._queue.place, self._context
+        place = self._queue.place
+        context = self._context
         if place is None or context is None or self.is_there or not self._robot.config.vehicle.on_axle:
             return False
         return not context.is_unheard and math.dist(context.here.numbers[:2], place[:2]) < ARRIVAL_RADIUS
@@ -188,7 +192,8 @@ class Trip:
     @property
     def _runs_in(self) -> bool:
         """Whether the robot is near a corridor that it may enter forwards, and has not begun to line up."""
-        corridor, context = self.destination.corridor, self._context
+        corridor = self.destination.corridor
+        context = self._context
         if corridor is None or corridor.backwards or context is None or self._positioning is not None:
             return False
         is_free = self._queue.place is None and context.corridor is None and self.watch.idle < _RUNS_IN_S
@@ -202,7 +207,9 @@ class Trip:
             return f"blocked by {self.docking_error.error}"
         if self.outcome is TripOutcome.UNREACHABLE:
             return ": ".join(filter(None, ("no path leads there", self.blocker)))
-        return self.blocker or "no progress" if self.outcome is TripOutcome.BLOCKED else ""
+        if self.outcome is TripOutcome.BLOCKED:
+            return self.blocker or "no progress"
+        return ""
 
     @property
     def is_handed_over(self) -> bool:
@@ -232,7 +239,8 @@ class Trip:
         if context.tick % self._robot.config.rate == 0 or math.isinf(self.remaining):
             self._plan(context)
         self._measure(context)
-        positioning, controller = self._positioning, self._robot.intents.controller
+        positioning = self._positioning
+        controller = self._robot.intents.controller
         if controller.docking_error is not None and isinstance(positioning, Docking):
             self.docking_error = controller.docking_error
             controller.docking_error = None
@@ -258,7 +266,8 @@ class Trip:
         return self._robot.intents.driver is not self._source and (stirs or turns or any(context.moves))
 
     def _plan(self, context: TickContext) -> None:
-        robot, target = self._robot, np.array(self._goal.position)
+        robot = self._robot
+        target = np.array(self._goal.position)
         self._is_closed = self._is_shut or bool(robot.planner.closed_at(float(target[0]), float(target[1])))
         if robot.active_orders.has_goal and robot.config.vehicle.dims == 3:
             target[2] = robot.planner.above_walls(target, robot.geofence.level)
@@ -266,8 +275,10 @@ class Trip:
         if not self._is_closed and math.dist(nearest, target[:2]) <= self.destination.slack:
             target[:2] = nearest
         target[2] = robot.geofence.above_ground(target[0], target[1], target[2])
-        path, dims = robot.planner.guidance.distance(context.reference, target), self._dims
-        self.remaining = max(path if math.isfinite(path) else 0.0, math.dist(context.reference[:dims], target[:dims]))
+        path = robot.planner.guidance.distance(context.reference, target)
+        dims = self._dims
+        direct = math.dist(context.reference[:dims], target[:dims])
+        self.remaining = max(path, direct) if math.isfinite(path) else direct
         self.target = target
 
     @property
@@ -277,31 +288,34 @@ class Trip:
         return self._robot.config.vehicle.dims if orders.altitude is None or orders.has_goal else 2
 
     def _measure(self, context: TickContext) -> None:
-        config, dims = self._robot.config, self._dims
+        config = self._robot.config
+        dims = self._dims
         target = self.target[:dims].tolist()
         gap = math.dist(context.here.numbers[:dims], target)
         self.passes = gap < ARRIVAL_RADIUS
         self._passed = self._passed + config.period if self.passes else 0.0
         if context.corridor is not None:  # a rover leaves any other corridor first
             self.is_there = context.corridor == self.destination.corridor
-            self._positioning = self._positioning if self.is_there else None
+            if not self.is_there:
+                self._positioning = None
             return
         if gap > 2.0 * ARRIVAL_RADIUS + config.vehicle.offset or context.odometry is None:
             self.is_there = False
             self._positioning = None
             return
-        within = (
-            ARRIVAL_RADIUS + config.vehicle.reach
-            if self._passed > _SETTLES_S
-            else max(ARRIVAL_RADIUS, config.vehicle.offset + _STEP)
-        )
+        if self._passed > _SETTLES_S:
+            within = ARRIVAL_RADIUS + config.vehicle.reach
+        else:
+            within = max(ARRIVAL_RADIUS, config.vehicle.offset + _STEP)
         is_near = self.passes and math.dist(context.odometry.position[:dims], target) < within
         self.is_there = is_near or self._positioning is not None
 
     def _watch_progress(self, context: TickContext, remaining: float) -> None:
-        progress, config = self._robot.progress, self._robot.config
+        progress = self._robot.progress
+        config = self._robot.config
         awaited = progress.report()[1] if progress.waits else ""
-        self.watch.elapse(config.period * (_WAITING if awaited and awaited not in context.neighbours.lost_names else 1))
+        weight = _WAITING if awaited and awaited not in context.neighbours.lost_names else 1.0
+        self.watch.elapse(config.period * weight)
         if self.watch.approach(remaining, context.here.numbers):
             self.blocker = ""
         elif self._robot.intents.controller.error:
@@ -312,16 +326,20 @@ class Trip:
             self.blocker = f"blocked by {blocker(context.active, config.names)}"  # a robot explains more than a wall
 
     def _has_path(self, context: TickContext) -> bool:
-        planner, dims = self._robot.planner, self._robot.config.vehicle.dims
+        planner = self._robot.planner
+        dims = self._robot.config.vehicle.dims
         is_free = math.dist(planner.guidance.nearest_free_point(self.target), self.target[:2]) < _STEP
         return (is_free or dims == 3) and planner.leads(context.reference[:dims], self.target[:dims])
 
     def override(self, situation: Situation) -> Override | None:
         """Return how to come to rest at the pose; None until the robot is there, or runs in to a corridor."""
-        context, destination = self._context, self.destination
+        context = self._context
+        destination = self.destination
         if context is None or context.odometry is None:
             return None
-        config, pose, positioning = self._robot.config, VehiclePose(context.odometry), self._positioning
+        config = self._robot.config
+        pose = VehiclePose(context.odometry)
+        positioning = self._positioning
         if (command := self._before_corridor(pose, situation.speed)) is not None:
             waits = self._is_in_line
             return replace(commanded(command, pose.heading, waits), yields=True, waits=waits)
@@ -341,13 +359,15 @@ class Trip:
 
     def _before_corridor(self, pose: VehiclePose, speed: float) -> VelocityCommand | None:
         """Return the command of a rover that runs in, or that faces the entrance while it waits; else None."""
-        config, corridor = self._robot.config, self.destination.corridor
+        config = self._robot.config
+        corridor = self.destination.corridor
         if corridor is None:
             return None
         if self._is_in_line:
             x, y = corridor.point(-corridor.length)
             angle = math.remainder(math.atan2(y - pose.position[1], x - pose.position[0]) - pose.heading, math.tau)
-            return UnicycleSteering(config).command(0.0, angle * (abs(angle) > _FACING), 0.0)
+            turn = angle if abs(angle) > _FACING else 0.0
+            return UnicycleSteering(config).command(0.0, turn, 0.0)
         return run_in(config, corridor, pose, speed, self._robot.planner.guidance) if self._runs_in else None
 
     def steer(self, situation: Situation) -> Override:

@@ -43,23 +43,28 @@ def waiting_place(
     It `has_time` unless that one is leaving already. A robot that finds no place waits where it is.
     It keeps clear of the `others`, the site's corridors, since two robots could wait in each other's for ever.
     """
-    entrance, passing = np.array(corridor.point(-corridor.length)), apart + ROOM
+    entrance = np.array(corridor.point(-corridor.length))
+    passing = apart + ROOM
     radii = passing + MOUTH + rank * (apart + 0.5 * ROOM) + _RINGS
-    places = entrance + (radii[:, None, None] * np.column_stack((np.cos(_BEARINGS), np.sin(_BEARINGS)))).reshape(-1, 2)
+    directions = np.column_stack((np.cos(_BEARINGS), np.sin(_BEARINGS)))
+    places = entrance + (radii[:, None, None] * directions).reshape(-1, 2)
     places = places[_has_room(corridor, places, passing, guide, zones)]
     for other in others:
         if math.dist((other.x, other.y), entrance) < radii[-1] + other.length + _OFF_CORRIDOR:
             places = places[~shapely.dwithin(centre_line(other), shapely.points(places), _OFF_CORRIDOR)]
     lack = np.maximum(passing - shapely.distance(way_out, shapely.points(places)), 0.0)
     way_in = length(places - entrance) if zones is None else zones.layout.costs(places, entrance, frozenset(), math.inf)
-    costs = (_EARLY if has_time else 1.0) * length(places - here) + _TO_ENTRANCE * way_in + _IN_THE_WAY * lack
-    best, least = here, math.inf
+    haste = _EARLY if has_time else 1.0
+    costs = haste * length(places - here) + _TO_ENTRANCE * way_in + _IN_THE_WAY * lack
+    best = here
+    least = math.inf
     for index in costs.argsort(kind="stable")[:_TRIED].tolist():
         if costs[index] >= least:
             break
         cost = costs[index] + _cost_of_walls(guide, here, places[index], entrance)
         if cost < least:
-            best, least = places[index], cost
+            best = places[index]
+            least = cost
     return best
 
 
@@ -87,7 +92,8 @@ def _has_room(
     near = shapely.clip_by_rect(guide.free.boundary, *(places.min(axis=0) - 1.0), *(places.max(axis=0) + 1.0))
     shapely.prepare(near)
     is_good &= ~shapely.dwithin(near, points, _TURNING)
-    for zone, area in zip(zones.layout.zones, zones.layout.grown, strict=True) if zones else ():
-        if zone.capacity and not shapely.intersects(area, way_in):
-            is_good &= ~shapely.dwithin(area, points, _TURNING)
+    if zones is not None:
+        for zone, area in zip(zones.layout.zones, zones.layout.grown, strict=True):
+            if zone.capacity and not shapely.intersects(area, way_in):
+                is_good &= ~shapely.dwithin(area, points, _TURNING)
     return np.asarray(is_good)
