@@ -99,6 +99,57 @@ def test_the_behaviour_drives_to_the_first_goal_unless_any_source_steers(orders,
     assert flight.intents.is_overruled(Source.ROUTE)
 
 
+def test_a_trip_travels_by_itself_while_no_source_steers(orders, at):
+    def sideways(situation, goal):
+        return PreferredVelocity(np.array((-np.sign(goal[1]), 0.0, 0.0)), arrived=False, keeps_course=True)
+
+    task = Scripted(Source.TASK, Intent(goal=trip(NORTH), travel=sideways))
+    charging = Scripted(Source.CHARGING)
+    flight = Flight(orders, at, charging, task)
+    assert flight.fly() == WEST
+    assert flight.intents.driver is Source.TASK
+    charging.wanted = Intent(steer=moving(SOUTH))
+    assert flight.fly() == SOUTH
+    assert flight.intents.trip is task.wanted
+
+
+def test_a_new_leg_changes_neither_the_task_nor_the_behaviour_nor_the_paths(orders, at):
+    route = Scripted(Source.ROUTE, Intent(goal=trip(NORTH)))
+    flight = Flight(orders, at, route)
+    parts = flight.agent.parts
+    task = parts.orders.task
+    assert flight.fly() == NORTH
+    behaviour = parts.guidance.mission.behaviour
+    space = parts.planner._space
+    route.wanted = Intent(goal=trip(SOUTH))
+    assert flight.fly() == SOUTH
+    assert parts.guidance.mission.behaviour is behaviour
+    assert parts.planner._space is space
+    route.wanted = Intent(goal=TripGoal((0.0, 5.0, 2.0), None))
+    assert flight.fly() == NORTH
+    assert parts.planner._space.altitude == 2.0  # other walls reach this altitude
+    assert parts.orders.task is task
+
+
+class Briefed:
+    """A user's behaviour that takes its goal from the briefing. It waits unless that is a waypoint with a stay."""
+
+    def __init__(self, briefing):
+        self._task = briefing.task
+
+    def __call__(self, situation):
+        direction = np.sign(self._task.goal[:2]) if self._task.stay == 4.0 else (0.0, 0.0)
+        return moving(direction)(situation).preferred
+
+
+def test_a_users_behaviour_is_briefed_on_each_waypoint(orders, at):
+    route = Scripted(Source.ROUTE, Intent(goal=TripGoal((0.0, 5.0, 1.0), 4.0)))
+    flight = Flight(orders, at, route, task=Task(f"{__name__}:Briefed", altitude=1.0))
+    assert flight.fly() == NORTH
+    route.wanted = Intent(goal=TripGoal((-5.0, 0.0, 1.0), 4.0))
+    assert flight.fly() == WEST
+
+
 def test_under_a_stop_nobody_drives_and_nobody_is_asked_to_steer(orders, at):
     steered = []
     relay = Scripted(Source.RELAY, Intent(steer=lambda situation: steered.append(situation) or moving(WEST)(situation)))
