@@ -10,7 +10,7 @@ from swarm_consensus.robot.extension import Extension
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.parts import Parts
-from swarm_consensus.robot.shaping import Proposal, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.utilities.arrays import Vector
@@ -46,7 +46,7 @@ class AirspaceExtension(Extension):
         velocity = np.array(self._velocity[: len(situation.position)])
         return Override(PreferredVelocity(velocity, arrived=False, pushing=True), hurries=True, yields=False)
 
-    def _pass_in_good_time(self, proposal: Proposal) -> None:
+    def _pass_in_good_time(self, proposal: MotionProposal) -> None:
         robot, neighbours = self._robot, self._robot.neighbours
         if neighbours.uncertain and proposal.preferred.pushing and robot.intents.urgent is None:
             proposal.velocity = self._airspace.overfly(neighbours, proposal.velocity, robot.geofence.band)

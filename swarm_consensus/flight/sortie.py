@@ -28,7 +28,7 @@ from swarm_consensus.robot.messages import Descent, LifeState
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.planning.lazy_situation import context_of
-from swarm_consensus.robot.shaping import Proposal, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.body import HeldSegment
 from swarm_consensus.robot.vehicle import SINKING
@@ -222,26 +222,32 @@ class SortieControl(Extension):
             inputs.released = landing.gives_up or is_blind or landing.phase is LandingPhase.DOWN
 
     def _begin_landing(self, context: TickContext) -> Landing:
-        descent, active_orders, (x, y, z) = self._cycle.descent, self._active_orders, context.here.numbers
+        descent, pad = self._cycle.descent, self._pad
+        x, y, z = context.here.numbers
         what = "landing"
-        if descent is Descent.HOME and self._pad.place is not None:
-            what, (x, y), z = "returning home", self._pad.place, max(z, self._pad.cruise)
-        if active_orders.disarmed is not None or (active_orders.descent >= descent and not active_orders.rearmed):
-            self._intents.errand = Hold(Reason.ORDERED_DOWN, f"{what}, as ordered")
-        elif (fault := self._faults.expired) is not None:
-            self._intents.errand = Hold(fault.reason, f"{what}: {fault.text}")
-        elif active_orders.is_finished and descent is Descent.HOME and not self._endurance.must_return:
-            self._intents.errand = Hold(Reason.FINISHED, f"{what}: its work is done")
-        elif self.is_left_behind and not self._endurance.must_return:
-            self._intents.errand = Hold(Reason.NO_QUORUM, f"{what}: the majority has left")
-        else:
-            why = "its charge is unknown" if self._faults.has_lost_charge else "low battery"
-            self._intents.errand = self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: {why}")
-        pad = self._pad
+        if descent is Descent.HOME and pad.place is not None:
+            what = "returning home"
+            x, y = pad.place
+            z = max(z, pad.cruise)
+        self._intents.errand = self._cause(what)
         lowest = pad.cruise if self._config.vehicle.trails and not self._config.anywhere else math.inf
         landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), pad.ground, pad.top, lowest)
         self._site.review(context.neighbours, context.reference, False, landing.returns)
         return landing
+
+    def _cause(self, what: str) -> Hold:
+        """Return why the robot does `what`: it lands, or returns home."""
+        orders, descent, must_return = self._active_orders, self._cycle.descent, self._endurance.must_return
+        if orders.disarmed is not None or (orders.descent >= descent and not orders.rearmed):
+            return Hold(Reason.ORDERED_DOWN, f"{what}, as ordered")
+        if (fault := self._faults.expired) is not None:
+            return Hold(fault.reason, f"{what}: {fault.text}")
+        if orders.is_finished and descent is Descent.HOME and not must_return:
+            return Hold(Reason.FINISHED, f"{what}: its work is done")
+        if self.is_left_behind and not must_return:
+            return Hold(Reason.NO_QUORUM, f"{what}: the majority has left")
+        why = "its charge is unknown" if self._faults.has_lost_charge else "low battery"
+        return self._inputs.unfit or Hold(Reason.LOW_BATTERY, f"{what}: {why}")
 
     # The source of motion
 
@@ -280,12 +286,13 @@ class SortieControl(Extension):
     @property
     def _must_climb(self) -> bool:
         """Whether a pilot or a failsafe has left the drone too low to fly to its landing spot."""
-        landing, (x, y, z), tail = self._landing, self._shield.setpoint, self._shield.tail
+        landing, tail = self._landing, self._shield.tail
+        x, y, z = self._shield.setpoint
         if landing is None or landing.phase is not LandingPhase.APPROACH or tail is None or self._life.is_forced:
             return False
         return self._flies and min(z, tail[2]) < self._geofence.bottom(x, y)
 
-    def _follow_ground(self, proposal: Proposal) -> None:
+    def _follow_ground(self, proposal: MotionProposal) -> None:
         ground, here = self._geofence.height_limits, self._shield.peers.here
         assert ground is not None
         proposal.velocity = over_ground(ground, self._config.vehicle, here, proposal.velocity, self._speed)

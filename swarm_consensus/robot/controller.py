@@ -1,7 +1,7 @@
 """The interface to an *external controller*: a user's program, such as Nav2, that follows paths and docks a rover.
 
 The robot states one `ControllerGoal` at a time, and gets a `ControllerReport` in each tick. The controller only
-proposes: its commands pass the shield like any other. `guidance.delegation` decides when it drives.
+proposes: its commands pass the shield like any other. `rovers.delegation` decides when it drives.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ from __future__ import annotations
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.robot.messages import Status
-from swarm_consensus.robot.shaping import Proposal
+from swarm_consensus.robot.shaping import MotionProposal
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.safety.reasons import ActiveStop
 from swarm_consensus.safety.shield import ShieldStep
@@ -28,7 +28,7 @@ class Extension:
     def observe(self, now: TickContext) -> None:
         """Run after the systems and the life cycle have advanced."""
 
-    def learn(self, proposal: Proposal | None, stop: ActiveStop | None, step: ShieldStep) -> None:
+    def learn(self, proposal: MotionProposal | None, stop: ActiveStop | None, step: ShieldStep) -> None:
         """Take the shield's answer, before the command is computed. There is no `proposal` if the robot stops."""
 
     def report(self, status: Status, decision: TickDecision) -> None:

@@ -1,6 +1,6 @@
 """What happens between the winning intent and the shield: all steps that may change the velocity, in their order.
 
-Each step changes a `Proposal`, or settles it and so ends the series. All of this only proposes.
+Each step changes a `MotionProposal`, or settles it and so ends the series. All of this only proposes.
 """
 
 from __future__ import annotations
@@ -24,13 +24,13 @@ from swarm_consensus.utilities.arrays import Vector
 class ShapingStep(IntEnum):
     """`guidance.steps` has the steps of the core. Extensions add those that are marked."""
 
-    # These change `Proposal.preferred` and `Proposal.override`.
+    # These change `MotionProposal.preferred` and `MotionProposal.override`.
     TRAFFIC = auto()  # yield requests, right of way, and waiting for a zone
     BEHAVIOUR_NOTE = auto()  # the behaviour's message goes out although another source steers
     AGREED_SPEED = auto()
     CORRIDOR_EXIT = auto()  # extension: a rover leaves an approach corridor before it goes elsewhere
     EXTERNAL_CONTROLLER = auto()  # extension: Nav2 carries the motion out
-    # These set `Proposal.velocity` and `Proposal.command`, and may settle the proposal.
+    # These set `MotionProposal.velocity` and `MotionProposal.command`, and may settle the proposal.
     SPEED_LIMIT = auto()
     NARROW_PASSAGE = auto()  # extension: a pilot steers a rectangle
     DIRECT_COMMAND = auto()  # a command passes the constraints as it is, if it can
@@ -56,7 +56,7 @@ _FIRST_ASSISTING: Final = int(ShapingStep.VERTICAL_SPEED)
 _LAST_ASSISTING: Final = int(ShapingStep.ACCELERATION)
 
 
-class Proposal:
+class MotionProposal:
     """One tick's motion, on its way from the `source` that has won to the shield.
 
     Attributes
@@ -114,10 +114,10 @@ class Proposal:
         self.is_settled = True
 
 
-Shaper: TypeAlias = Callable[[Proposal], None]
+Shaper: TypeAlias = Callable[[MotionProposal], None]
 
 
-def shape(steps: RowTable[Shaper], proposal: Proposal) -> MotionRequest | None:
+def shape(steps: RowTable[Shaper], proposal: MotionProposal) -> MotionRequest | None:
     """Run a robot's steps, and return the request for the shield."""
     for place, step in enumerate(steps.entries):
         if proposal.is_assisted or not _FIRST_ASSISTING <= int(steps.rows[place]) <= _LAST_ASSISTING:

@@ -7,7 +7,7 @@ from typing import Final
 from swarm_consensus.robot.extension import Extension
 from swarm_consensus.robot.messages import STOP, VelocityCommand
 from swarm_consensus.robot.parts import Parts
-from swarm_consensus.robot.shaping import Proposal, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.tracking import Correction
 from swarm_consensus.rovers.docking import leaving
@@ -37,7 +37,7 @@ class RoverExtension(Extension):
         self._corridor.requested = None
         self._body.requested = False
 
-    def _enter_or_leave_corridor(self, proposal: Proposal) -> None:
+    def _enter_or_leave_corridor(self, proposal: MotionProposal) -> None:
         """Request the corridor of a source's command. A rover that wants to go anywhere else first leaves."""
         override, corridor = proposal.override, proposal.now.corridor
         if override is not None and override.command is not None:
@@ -48,7 +48,7 @@ class RoverExtension(Extension):
             proposal.preferred = way_out.preferred
             proposal.leaves_approach = True
 
-    def _pilot_passage(self, proposal: Proposal) -> None:
+    def _pilot_passage(self, proposal: MotionProposal) -> None:
         pilot = self._pilot
         assert pilot is not None
         if proposal.command is not None:

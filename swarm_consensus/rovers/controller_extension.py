@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from swarm_consensus.robot.extension import Extension
 from swarm_consensus.robot.parts import Parts
-from swarm_consensus.robot.shaping import Proposal, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.stop_table import StopRow
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.delegation import Delegation
@@ -20,7 +20,7 @@ class ControllerExtension(Extension):
     def sense(self, now: TickContext) -> None:
         self._delegation.observe(now)
 
-    def _delegate(self, proposal: Proposal) -> None:
+    def _delegate(self, proposal: MotionProposal) -> None:
         delegated = self._delegation.steer(
             proposal.now, proposal.pose, proposal.preferred, proposal.override, proposal.leaves_approach
         )

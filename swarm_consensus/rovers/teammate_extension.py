@@ -11,7 +11,7 @@ from swarm_consensus.robot.messages import Status, VelocityCommand
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.radio.frame_builder import OwnNotes
 from swarm_consensus.robot.radio.listener import FrameListener
-from swarm_consensus.robot.shaping import Proposal, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.robot.tracking.tracking import Correction
 from swarm_consensus.rovers.dead_spots import DeadSpotPilot
@@ -43,10 +43,10 @@ class TeammateExtension(Extension):
         if self._robot.admission.started:
             self._pilot.observe(now, self._robot.systems.intents())
 
-    def _give_wide_berth(self, proposal: Proposal) -> None:
+    def _give_wide_berth(self, proposal: MotionProposal) -> None:
         proposal.velocity = self._pilot.steered(proposal.velocity)
 
-    def _keep_pace(self, proposal: Proposal) -> None:
+    def _keep_pace(self, proposal: MotionProposal) -> None:
         pace, wanted = self._rule.pace, proposal.unturned
         x, y, z = proposal.velocity
         proposal.velocity = shortened(x, y, z, pace)

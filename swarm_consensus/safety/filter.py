@@ -31,6 +31,7 @@ class SafetyFilter:
         self.walls = WallRule(config, peers.here, self.excess)
         self.altitude = AltitudeRule(config, peers.here, self.excess)
         self._closed = ClosedAreaRule(config, peers, self.excess)
+        self.reserves = False  # the setpoint descends while the vehicle hovers
         self.has_observed = False  # the vehicle may have had commands
         self.rules: list[Rule] = [self.walls, NeighbourRule(config, peers), self.altitude, self._closed]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from librt.vecs import vec
@@ -59,6 +60,7 @@ class LostRobots:
         for robot in self.computers:
             self.floors[robot] = FOR_EVER
         self.doubted: int | None = None
+        self.is_sensed: Callable[[int], bool] = lambda robot: False  # a rule avoids that robot wherever it is
 
     def find(self, tick: i64) -> list[int]:
         """Return the robots that are gone, or have been silent for too long."""

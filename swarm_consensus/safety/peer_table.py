@@ -7,7 +7,7 @@ relayed by a third robot; the newest state counts (`KnownPlaces`).
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
@@ -53,7 +53,6 @@ class PeerTable:
         self.here = self.places.here
         self.margins = Margins(config)
         self.state_lifetime: int | None = None  # ticks; set by a rule that keeps robots apart without the motion lease
-        self.is_sensed: Callable[[int], bool] = lambda robot: False  # a rule avoids that robot wherever it is
         self._advertisements = Advertisements()
         self.silent = LostRobots(config, self.places, self.liveness, self._advertisements)
         self.census = PeerCensus(config.index)
@@ -66,8 +65,6 @@ class PeerTable:
         self.placed_at: i64 = boot  # tick at which this robot's segment last jumped sideways
         self.is_confined = False  # the others may take this robot to be in its territory, and then ignore its states
         self.is_apart = False  # it is there, and ignores theirs
-        self.reserves = False  # this robot's setpoint descends while its vehicle hovers
-        self.is_other_grounded = False  # the only other robot is a drone on the ground
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self._measure()
         self.walls = _sight(config, self) if config.blocking else None

@@ -111,6 +111,7 @@ class MotionPermit:
         self.pinned: Hold | None = None  # why they rely on it to move only vertically
         self.rests_on_lease = True  # False while a rule stands in for the motion lease
         self.needs_link = True  # False while it may move without a maintained link
+        self.has_movers = True  # False while no other robot can move, and so none needs a way out
 
 
 class Shortfall(NamedTuple):

@@ -117,7 +117,7 @@ class Shield:
     @property
     def reserves(self) -> bool:
         """Whether the vehicle hovers while the setpoint descends, so that the segment reserves the space below it."""
-        return self.peers.reserves
+        return self.filter.reserves
 
     @property
     def admitted(self) -> bool:
@@ -187,7 +187,7 @@ class Shield:
         if self.reserves and not reserves and self._tail is not None and self._drift is None:
             self._setpoint = self._tail
             self.peers.view_from(self._setpoint, self._tick, self._tail)
-        self.peers.reserves = reserves
+        self.filter.reserves = reserves
         self._reserved_to = ground
         self.is_forced_down = is_forced and self.config.vehicle.dims == 3
 
@@ -227,6 +227,7 @@ class Shield:
         permit.pinned = None
         permit.rests_on_lease = True
         permit.needs_link = True
+        permit.has_movers = True
         for rule in reversed(self.filter.rules):
             rule.supervise(permit)
         if self._drift is None:
@@ -308,7 +309,7 @@ class Shield:
             return math.inf
         odometer, peers = self._odometer, self.peers
         limit = odometer.linked_limit(self._tick, peers.lease, peers.links.advertised) if odometer.is_fast else math.inf
-        if peers.is_other_grounded:
+        if not self.permit.has_movers:
             return limit
         return min(limit, odometer.speed_limit(self._tick, peers.places, peers.lease, peers.margins.contact))
 

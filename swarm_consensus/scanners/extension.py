@@ -14,7 +14,7 @@ from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.radio.frame_builder import OwnNotes
 from swarm_consensus.robot.radio.listener import FrameListener
-from swarm_consensus.robot.shaping import Proposal, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.tracking import Correction
 from swarm_consensus.safety.reasons import ALONE, ActiveStop
@@ -51,16 +51,16 @@ class ScannerExtension(Extension):
         self._near_zones.update(now.tick, robot.guidance.decision.cause is None, robot.orders.resume_at)
         robot.obstruction = self._near_zones.advice
 
-    def _resume_speed(self, proposal: Proposal) -> None:
+    def _resume_speed(self, proposal: MotionProposal) -> None:
         people = self._perception.people
         assert people is not None
         proposal.previous = people.resumed(proposal.previous, proposal.velocity)
 
-    def _keep_speed(self, proposal: Proposal) -> None:
+    def _keep_speed(self, proposal: MotionProposal) -> None:
         x, y, z = proposal.velocity
         proposal.velocity = shortened(x, y, z, self._perception.setpoint_limit(self._speed))
 
-    def learn(self, proposal: Proposal | None, stop: ActiveStop | None, step: ShieldStep) -> None:
+    def learn(self, proposal: MotionProposal | None, stop: ActiveStop | None, step: ShieldStep) -> None:
         """Turn towards unseen space that blocks the robot, or along a link whose line of sight is unknown."""
         if proposal is not None and proposal.unturned is not None and not proposal.preferred.arrived:
             assert proposal.request is not None

@@ -13,6 +13,7 @@ from swarm_consensus.network.frame import Heard, Trail, Trails, message_in
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.rule import Measurement
+from swarm_consensus.safety.rules.flight.grounded import GroundedRule
 from swarm_consensus.safety.shield import STILL, MotionRequest, SetpointFollower, Shield
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -141,6 +142,8 @@ def test_of_two_drones_either_may_fly_on_alone_but_never_both():
 @pytest.mark.slow
 @pytest.mark.source
 def test_both_fly_on_if_the_first_keeps_the_tie_on_the_ground(monkeypatch):
-    choose = Shield._choose_casting
-    monkeypatch.setattr(Shield, "_choose_casting", lambda self, down: choose(self, down and self.config.index > 0))
+    choose = GroundedRule._choose_casting
+    monkeypatch.setattr(
+        GroundedRule, "_choose_casting", lambda self, down: choose(self, down and self._config.index > 0)
+    )
     assert any(sorties_of_two(seed)[0] > 0.1 for seed in range(12))

@@ -206,8 +206,9 @@ def test_only_the_tick_steps_the_shield_and_only_the_vehicles_monitor_resets_it(
                 callers.setdefault(node.attr, set()).add(str(path.relative_to(PACKAGE)))
     assert not [name for name in callers if name.startswith("_")]
     assert callers["step"] == callers["supervise"] == {"robot/agent.py"}
-    assert callers["reset"] == callers["occupy"] == callers["leave_column"] == {"robot/tracking/body.py"}
-    assert callers["land"] == {"robot/life/control.py"}
+    assert callers["reset"] == {"robot/tracking/body.py", "flight/column.py"}
+    assert callers["take_over"] == {"robot/tracking/body.py"}
+    assert callers["descend"] == {"flight/sortie.py"}
 
 
 @pytest.mark.slow

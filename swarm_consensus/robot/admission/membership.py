@@ -60,17 +60,17 @@ class UnheardRobots:
             for robot in (*neighbours.census.unknown, *neighbours.silent.absent)
             if seats[robot].stage is not Stage.AWAY
         ]
-        unseen = [robot for robot in sorted(unheard) if not neighbours.is_sensed(robot)]
+        unseen = [robot for robot in sorted(unheard) if not neighbours.silent.is_sensed(robot)]
         # a member that has run and has not left lost its power or its radio wherever it was
         parked = [robot for robot in unseen if config.parking and (ledger.is_gone(robot) or not seats[robot].boot)]
         silent = [robot for robot in neighbours.lost if config.parking and seats[robot].stage is not Stage.AWAY]
-        hidden = [robot for robot in silent if not neighbours.is_sensed(robot) and robot not in config.computers]
+        hidden = [robot for robot in silent if not neighbours.silent.is_sensed(robot) and robot not in config.computers]
         carried = sorted({*parked, *hidden})
         is_inside = bool(carried) and self._is_parked(neighbours)
         may_leave = is_inside and all(self._has_just_left(robot, tick) for robot in carried)
         neighbours.parking_closed = bool(carried) and not may_leave
         late = [robot for robot in unheard if not is_due or not neighbours.is_stationary(robot)]
-        wrong = [robot for robot in neighbours.misplaced if not neighbours.is_sensed(robot)]
+        wrong = [robot for robot in neighbours.misplaced if not neighbours.silent.is_sensed(robot)]
         if late:
             return waiting_for(config, late)
         if len(parked) < len(unseen):
@@ -252,7 +252,7 @@ class Membership:
                 elif before is not None and before.boot != seat.boot:  # this robot has missed a whole run of it
                     neighbours.note_return(robot, min(seat.boot * config.rate, tick))
                 stopped = min((seat.since + 1) * config.rate, tick)
-                neighbours.note_departure(robot, stopped, None if neighbours.is_sensed(robot) else place)
+                neighbours.note_departure(robot, stopped, None if neighbours.silent.is_sensed(robot) else place)
             elif before is None or before.boot != seat.boot or before.stage < Stage.JOINING:
                 started = min(seat.boot * config.rate, tick)
                 if robot not in config.computers:

@@ -23,7 +23,7 @@ from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.planning.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.shaping import Proposal, shape
+from swarm_consensus.robot.shaping import MotionProposal, shape
 from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.robot.tracking.tracking import STALLED, VehicleTracking
 from swarm_consensus.safety.ledger import Ledger
@@ -83,7 +83,7 @@ class MotionGuidance:
         intents.add(StandingBase(self.mission))
         intents.add(self.mission)
         self._detour: Vector | None = None  # m/s, of a setpoint that goes around obstacles to its vehicle
-        self.proposal: Proposal | None = None
+        self.proposal: MotionProposal | None = None
         self.decision = TickDecision()
 
     def follow_orders(self, fleet: Ledger) -> None:
@@ -129,7 +129,7 @@ class MotionGuidance:
         try:
             situation = self.mission.situation(now)
             source, override = self._arbiter.choose(situation)
-            proposal = Proposal(now, pose, situation, source, override, self.decision)
+            proposal = MotionProposal(now, pose, situation, source, override, self.decision)
             request = shape(self.steps, proposal)
         except PluginError as fault:
             self.decision = TickDecision(Hold(Reason.FAULT, str(fault)))
@@ -186,7 +186,7 @@ class MotionGuidance:
         self._note_cause(proposal)
         return decision
 
-    def _note_cause(self, proposal: Proposal) -> None:
+    def _note_cause(self, proposal: MotionProposal) -> None:
         """Say why the robot does not follow its mission, if it does not."""
         decision, intents, override = self.decision, self._intents, proposal.override
         if self._tracking.monitor.is_blocked and not proposal.preferred.arrived:
@@ -199,7 +199,7 @@ class MotionGuidance:
         else:
             decision.cause = intents.winner.cause or intents.errand or (None if override is None else override.cause)
 
-    def _law_step(self, law: LawOutput, proposal: Proposal, request: MotionRequest | None) -> LawStep:
+    def _law_step(self, law: LawOutput, proposal: MotionProposal, request: MotionRequest | None) -> LawStep:
         assisted = self.decision.desired if request is None else request.velocity
         turned = 0.0 if proposal.unturned is None or proposal.preferred.keeps_course else self.deadlock.angle
         neighbours = f"{self._neighbours.listened(proposal.now.tick):x}" if law.reads_graph else ""
@@ -216,7 +216,7 @@ class MotionGuidance:
             recovery.advance(norm(step.velocity[0], step.velocity[1]), self._can_ask())
         return active
 
-    def _learn_filtered(self, proposal: Proposal, requested: Vector, step: ShieldStep) -> tuple[Limit, ...]:
+    def _learn_filtered(self, proposal: MotionProposal, requested: Vector, step: ShieldStep) -> tuple[Limit, ...]:
         """Return the active constraints, with the limits that have slowed the robot down before the filter."""
         tick, unturned, law = proposal.now.tick, proposal.unturned, proposal.law
         active: tuple[Limit, ...] = step.result.limits

@@ -12,7 +12,7 @@ from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.guidance.traffic import TrafficRules
 from swarm_consensus.robot.intents import WITHOUT_MEANWHILE, Intents
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.shaping import Proposal, Shaper, ShapingStep
+from swarm_consensus.robot.shaping import MotionProposal, Shaper, ShapingStep
 from swarm_consensus.robot.table import RowTable
 from swarm_consensus.robot.tracking.following import eased
 from swarm_consensus.robot.tracking.pass_through import PassThrough
@@ -80,15 +80,15 @@ class CoreSteps:
             self._deadlock.excuse_if_apart(tick, constraints)
         return constraints
 
-    def _add_note(self, proposal: Proposal) -> None:
+    def _add_note(self, proposal: MotionProposal) -> None:
         if proposal.source not in WITHOUT_MEANWHILE:
             proposal.preferred = self._mission.behaviour.with_note(proposal.preferred, proposal.situation)
 
-    def _keep_agreed_speed(self, proposal: Proposal) -> None:
+    def _keep_agreed_speed(self, proposal: MotionProposal) -> None:
         if not proposal.stated.hurries:
             proposal.preferred = self._mission.paced(proposal.preferred)
 
-    def _keep_speed_limit(self, proposal: Proposal) -> None:
+    def _keep_speed_limit(self, proposal: MotionProposal) -> None:
         """The shield would shorten the velocity too, and deadlock resolution would take that for an obstacle."""
         x, y, z = spatial(proposal.preferred.velocity)
         speed = norm(x, y, z)
@@ -101,7 +101,7 @@ class CoreSteps:
         proposal.decision.desired = proposal.velocity
         proposal.decision.note = proposal.preferred.note
 
-    def _pass_command(self, proposal: Proposal) -> None:
+    def _pass_command(self, proposal: MotionProposal) -> None:
         """Filter a command. If that fails, the tracking controller follows its velocity instead."""
         command, shield, decision = proposal.command, self._shield, proposal.decision
         if command is None or self._body.strayed or shield.reserves:
@@ -131,7 +131,7 @@ class CoreSteps:
         decision.pushing = proposal.preferred.pushing and bool(decision.active)
         proposal.settle(MotionRequest(decision.velocity))
 
-    def _stand_if_held(self, proposal: Proposal) -> None:
+    def _stand_if_held(self, proposal: MotionProposal) -> None:
         """Settle a proposal that the shield would refuse anyway. Otherwise decide whether it is assisted."""
         now, decision, law = proposal.now, proposal.decision, proposal.law
         decision.pushing = proposal.preferred.pushing
@@ -151,29 +151,29 @@ class CoreSteps:
             needs_help = self._body.strayed or self._body.off is not None
             proposal.is_assisted = law is None or law.is_assisted or needs_help
 
-    def _keep_vertical_speed(self, proposal: Proposal) -> None:
+    def _keep_vertical_speed(self, proposal: MotionProposal) -> None:
         if not proposal.preferred.keeps_course:
             proposal.velocity = within_vertical_limits(proposal.velocity)
 
-    def _turn_aside(self, proposal: Proposal) -> None:
+    def _turn_aside(self, proposal: MotionProposal) -> None:
         proposal.unturned = proposal.velocity
         proposal.velocity = self._deadlock.before_filter(proposal.velocity, proposal.preferred.keeps_course)
 
-    def _turn_from_walls(self, proposal: Proposal) -> None:
+    def _turn_from_walls(self, proposal: MotionProposal) -> None:
         proposal.velocity = self._shield.walls.steered(proposal.velocity)
 
-    def _follow_strayed(self, proposal: Proposal) -> None:
+    def _follow_strayed(self, proposal: MotionProposal) -> None:
         if self._body.strayed:
             proposal.velocity = self._body.towards(self._shield.setpoint)
 
-    def _slow_if_stalled(self, proposal: Proposal) -> None:
+    def _slow_if_stalled(self, proposal: MotionProposal) -> None:
         if self._tracking.monitor.is_blocked:
             x, y, z = proposal.velocity
             proposal.velocity = shortened(x, y, z, self._tracking.speed)
 
-    def _limit_acceleration(self, proposal: Proposal) -> None:
+    def _limit_acceleration(self, proposal: MotionProposal) -> None:
         proposal.velocity = eased(self._body.traits, proposal.velocity, proposal.previous, self._period)
 
-    def _only_descend(self, proposal: Proposal) -> None:
+    def _only_descend(self, proposal: MotionProposal) -> None:
         if self._body.off is not None:
             proposal.settle(MotionRequest((0.0, 0.0, proposal.velocity[2]), True))

@@ -13,7 +13,7 @@ from swarm_consensus.robot.intents import Intents, Source
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.planning.lazy_situation import context_of
 from swarm_consensus.robot.plugins.components import Components
-from swarm_consensus.robot.shaping import Proposal
+from swarm_consensus.robot.shaping import MotionProposal
 
 _MISSION: Final = Source.MISSION  # a lookup in an enumeration is slow
 
@@ -26,7 +26,7 @@ class TrafficRules:
         self._requests = requests
         self._held_up: int = -config.rate  # last tick at which links blocked a source other than the mission
 
-    def apply(self, proposal: Proposal) -> None:
+    def apply(self, proposal: MotionProposal) -> None:
         stated = proposal.stated
         if proposal.source is _MISSION:
             proposal.preferred = self._mission_in_traffic(stated, proposal.situation)

@@ -104,7 +104,9 @@ class LifeControl:
     @property
     def idle(self) -> Hold | None:
         """Why the vehicle must not even track its setpoint, or None."""
-        return _ORDERS_UNKNOWN if self._active_orders.uncertain else NOT_ARMED if self.unpowered else None
+        if self._active_orders.uncertain:
+            return _ORDERS_UNKNOWN
+        return NOT_ARMED if self.unpowered else None
 
     @property
     def sinks(self) -> bool:

@@ -16,7 +16,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
     NO_CAMERA,
     PAD,
     WANDERS,
-    Rule,
+    ParameterRule,
     braking,
     fence,
     jerking,
@@ -39,23 +39,23 @@ _NUMBERS = {
 }  # fmt: skip
 
 
-def _off(name: str, why: str, when: tuple[str, ...] = ()) -> Rule:
-    return Rule({name: 1.0}, why, among=(0,), optional=True, when=when, manual=True)
+def _off(name: str, why: str, when: tuple[str, ...] = ()) -> ParameterRule:
+    return ParameterRule({name: 1.0}, why, among=(0,), optional=True, when=when, manual=True)
 
 
 RULES = (
     patient({"GUID_TIMEOUT": 1.0}),
-    Rule(
+    ParameterRule(
         {"GUID_OPTIONS": 1.0},
         "the other options turn off position control or change how setpoints are followed",
         among=_HARMLESS_OPTIONS,
         optional=True,
     ),
-    Rule({"FS_THR_ENABLE": 1.0}, CROSSES, among=(3, 0, 7)),  # land, nothing, brake
-    Rule({"FS_GCS_ENABLE": 1.0}, CROSSES, among=(5, 0, 7)),
-    Rule({"FS_DR_ENABLE": 1.0}, CROSSES, among=(1, 0), optional=True),
-    Rule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, if it lost its position estimate", among=(1, 3)),
-    Rule(
+    ParameterRule({"FS_THR_ENABLE": 1.0}, CROSSES, among=(3, 0, 7)),  # land, nothing, brake
+    ParameterRule({"FS_GCS_ENABLE": 1.0}, CROSSES, among=(5, 0, 7)),
+    ParameterRule({"FS_DR_ENABLE": 1.0}, CROSSES, among=(1, 0), optional=True),
+    ParameterRule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, if it lost its position estimate", among=(1, 3)),
+    ParameterRule(
         {"BATT_MONITOR": 1.0},
         "set up a battery monitor",
         least=lambda *_: 1.0,
@@ -63,9 +63,9 @@ RULES = (
         manual=True,
         also=(FULL_VOLTAGE,),
     ),
-    Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
-    Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
-    Rule(
+    ParameterRule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
+    ParameterRule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
+    ParameterRule(
         {"BATT_LOW_VOLT": 1.0},
         "the battery failsafe has no threshold; set this one or BATT_LOW_MAH for your battery",
         least=lambda *_: 1.0,
@@ -73,18 +73,22 @@ RULES = (
         unless=("BATT_LOW_MAH", "BATT_CRT_VOLT", "BATT_CRT_MAH"),
         manual=True,
     ),
-    Rule({"EK3_SRC1_POSZ": 1.0}, WANDERS, among=(1, 4, 6), optional=True, altitudes=PAD),  # or beacons, or vision
-    Rule({"EK3_OGN_HGT_MASK": 1.0}, WANDERS, clear=1, optional=True, altitudes=PAD),  # GNSS corrects the barometer
-    Rule({"FENCE_ACTION": 1.0}, CROSSES, among=(2, 0, 4), optional=True),
+    ParameterRule(
+        {"EK3_SRC1_POSZ": 1.0}, WANDERS, among=(1, 4, 6), optional=True, altitudes=PAD
+    ),  # or beacons, or vision
+    ParameterRule(
+        {"EK3_OGN_HGT_MASK": 1.0}, WANDERS, clear=1, optional=True, altitudes=PAD
+    ),  # GNSS corrects the barometer
+    ParameterRule({"FENCE_ACTION": 1.0}, CROSSES, among=(2, 0, 4), optional=True),
     replace(fence("FENCE_RADIUS", 0, when=_FENCE_ON), also=("FENCE_TYPE",)),
     fence("FENCE_ALT_MAX", 1, when=_FENCE_ON),
     _off("AVOID_ENABLE", "avoidance would change velocity commands without notice", (*_FENCE_ON, "PRX1_TYPE")),
     _off("AVD_ENABLE", "ADS-B avoidance would cross the paths of other robots"),
     _off("PLND_ENABLED", "a precision landing would leave the column that other robots keep clear"),
-    Rule(
+    ParameterRule(
         {"FS_EKF_THRESH": 1.0}, "0 turns the estimator's failsafe off", least=lambda *_: 0.1, optional=True, manual=True
     ),
-    Rule(
+    ParameterRule(
         {"DISARM_DELAY": 1.0}, "idle motors must stop by themselves", least=lambda *_: 5.0, limit=127.0, optional=True
     ),
     limited({"WP_SPD": 1.0, "WPNAV_SPEED": CENTI}, FASTER, top_speed, 0.1),
@@ -115,8 +119,10 @@ ARDUPILOT = Autopilot(
     estimator=193,
     rules=RULES,
     camera_rules=(
-        Rule({"CAM1_TYPE": 1.0}, NO_CAMERA, least=lambda *_: 1.0, manual=True),
-        Rule({"CAM1_TRIGG_DIST": 1.0}, "the autopilot would take pictures of its own", among=(0,), optional=True),
+        ParameterRule({"CAM1_TYPE": 1.0}, NO_CAMERA, least=lambda *_: 1.0, manual=True),
+        ParameterRule(
+            {"CAM1_TRIGG_DIST": 1.0}, "the autopilot would take pictures of its own", among=(0,), optional=True
+        ),
     ),
     # The bit of value 4 enables polygons. A value that is not finite counts as having it.
     is_fenced=lambda values: any(map(values.get, _FENCE_ON)) and not values.get("FENCE_TYPE", 4) % 8 < 4,

@@ -20,7 +20,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
     PAD,
     SHORTEST,
     WANDERS,
-    Rule,
+    ParameterRule,
     Stated,
     fence,
     jerking,
@@ -218,7 +218,7 @@ def _with_reserve(stated: Stated) -> float:
 
 
 RULES = (
-    Rule(
+    ParameterRule(
         {"COM_OF_LOSS_T": 1.0},
         LONGER,
         most=_timeout,
@@ -228,49 +228,57 @@ RULES = (
             f"and silence_s + lag_s of {QUICKEST_S:g} or more in the world file"
         ),
     ),
-    Rule({"COM_OBL_RC_ACT": 1.0}, "the vehicle would not stay where its commands stopped", among=(5, 4)),  # hold, land
+    ParameterRule(
+        {"COM_OBL_RC_ACT": 1.0}, "the vehicle would not stay where its commands stopped", among=(5, 4)
+    ),  # hold, land
     # Every version has one of these two. A negative speed is off; its repair is the default, since 0 reacts to jitter.
-    Rule({"MAN_OVERRIDE_SPD": 1.0, "COM_RC_OVERRIDE": 1.0}, _STICKS, least=lambda *_: 0.0, usual=1.0),
-    Rule({"COM_RC_OVERRIDE": 1.0}, _STICKS, among=(3, 2), optional=True),  # until 1.17
-    Rule({"COM_LOW_BAT_ACT": 1.0}, "the vehicle must land where it is before its battery is empty", among=(2,)),
-    Rule(
+    ParameterRule({"MAN_OVERRIDE_SPD": 1.0, "COM_RC_OVERRIDE": 1.0}, _STICKS, least=lambda *_: 0.0, usual=1.0),
+    ParameterRule({"COM_RC_OVERRIDE": 1.0}, _STICKS, among=(3, 2), optional=True),  # until 1.17
+    ParameterRule(
+        {"COM_LOW_BAT_ACT": 1.0}, "the vehicle must land where it is before its battery is empty", among=(2,)
+    ),
+    ParameterRule(
         {"BAT_CRIT_THR": 1.0},
         "the battery failsafe needs a threshold",
         least=lambda *_: 0.05,
         optional=True,
         manual=True,
     ),
-    Rule({"NAV_RCL_ACT": 1.0}, CROSSES, among=(3, 1, 7, 0)),  # land, hold, hold without a failsafe, nothing
-    Rule({"NAV_DLL_ACT": 1.0}, CROSSES, among=(0, 1, 3)),
-    Rule({"GF_ACTION": 1.0}, CROSSES, among=(2, 5, 1, 0)),  # hold, land, warn, nothing
-    Rule({"COM_FLT_TIME_MAX": 1.0}, CROSSES, among=(-1, 0), optional=True),  # no limit
-    Rule({"COM_FLTT_LOW_ACT": 1.0}, CROSSES, among=(1, 0), optional=True),  # warn, nothing
-    Rule({"COM_WIND_MAX_ACT": 1.0}, CROSSES, among=(5, 2, 1, 0), optional=True),  # land, hold, warn, nothing
-    Rule({"COM_POS_LOW_ACT": 1.0}, CROSSES, among=(5, 2, 1, 0), optional=True, when=("COM_POS_LOW_EPH",)),
-    Rule({"COM_IMB_PROP_ACT": 1.0}, CROSSES, among=(2, 0, -1), optional=True),  # land, warn, nothing
-    Rule({"COM_ACT_FAIL_ACT": 1.0}, CROSSES, among=(2, 1, 0), optional=True),  # land, hold, warn
-    Rule({"NAV_TRAFF_AVOID": 1.0}, CROSSES, among=(3, 4, 1, 0), optional=True),  # land, hold, warn, nothing
-    Rule({"COM_ARM_ODID": 1.0}, CROSSES, among=(4, 2, 1, 0), optional=True),  # land, bar arming, warn, nothing
-    Rule({"COM_PARACHUTE": 1.0}, CROSSES, among=(4, 2, 1, 0), optional=True),  # the same
-    Rule({"COM_GNSSLOSS_ACT": 1.0}, CROSSES, among=(2, 0), optional=True),  # land, warn
-    Rule({"NAV_LTR_LAST_DL": 1.0}, _FLIES_BACK, among=(0,), optional=True),
-    Rule({"COM_ARM_ON_BOOT": 1.0}, "the motors would start without an order", among=(0,), optional=True),
+    ParameterRule({"NAV_RCL_ACT": 1.0}, CROSSES, among=(3, 1, 7, 0)),  # land, hold, hold without a failsafe, nothing
+    ParameterRule({"NAV_DLL_ACT": 1.0}, CROSSES, among=(0, 1, 3)),
+    ParameterRule({"GF_ACTION": 1.0}, CROSSES, among=(2, 5, 1, 0)),  # hold, land, warn, nothing
+    ParameterRule({"COM_FLT_TIME_MAX": 1.0}, CROSSES, among=(-1, 0), optional=True),  # no limit
+    ParameterRule({"COM_FLTT_LOW_ACT": 1.0}, CROSSES, among=(1, 0), optional=True),  # warn, nothing
+    ParameterRule({"COM_WIND_MAX_ACT": 1.0}, CROSSES, among=(5, 2, 1, 0), optional=True),  # land, hold, warn, nothing
+    ParameterRule({"COM_POS_LOW_ACT": 1.0}, CROSSES, among=(5, 2, 1, 0), optional=True, when=("COM_POS_LOW_EPH",)),
+    ParameterRule({"COM_IMB_PROP_ACT": 1.0}, CROSSES, among=(2, 0, -1), optional=True),  # land, warn, nothing
+    ParameterRule({"COM_ACT_FAIL_ACT": 1.0}, CROSSES, among=(2, 1, 0), optional=True),  # land, hold, warn
+    ParameterRule({"NAV_TRAFF_AVOID": 1.0}, CROSSES, among=(3, 4, 1, 0), optional=True),  # land, hold, warn, nothing
+    ParameterRule({"COM_ARM_ODID": 1.0}, CROSSES, among=(4, 2, 1, 0), optional=True),  # land, bar arming, warn, nothing
+    ParameterRule({"COM_PARACHUTE": 1.0}, CROSSES, among=(4, 2, 1, 0), optional=True),  # the same
+    ParameterRule({"COM_GNSSLOSS_ACT": 1.0}, CROSSES, among=(2, 0), optional=True),  # land, warn
+    ParameterRule({"NAV_LTR_LAST_DL": 1.0}, _FLIES_BACK, among=(0,), optional=True),
+    ParameterRule({"COM_ARM_ON_BOOT": 1.0}, "the motors would start without an order", among=(0,), optional=True),
     fence("GF_MAX_HOR_DIST", 0, when=("GF_MAX_HOR_DIST",)),
     fence("GF_MAX_VER_DIST", 1, when=("GF_MAX_VER_DIST",)),
-    Rule({"NAV_MIN_LTR_ALT": 1.0}, "the vehicle would climb in HOLD", among=(-1, 0), optional=True),
-    Rule({"MAV_FWDEXTSP": 1.0}, "PX4 would ignore setpoints", among=(1,), optional=True),
-    Rule({"EKF2_HGT_REF": 1.0}, WANDERS, among=(0, 1, 3), optional=True, altitudes=PAD, manual=True),  # 2: terrain
+    ParameterRule({"NAV_MIN_LTR_ALT": 1.0}, "the vehicle would climb in HOLD", among=(-1, 0), optional=True),
+    ParameterRule({"MAV_FWDEXTSP": 1.0}, "PX4 would ignore setpoints", among=(1,), optional=True),
+    ParameterRule(
+        {"EKF2_HGT_REF": 1.0}, WANDERS, among=(0, 1, 3), optional=True, altitudes=PAD, manual=True
+    ),  # 2: terrain
     # Without GNSS height, PX4 falls back to the barometer at once. A new EKF2_HGT_REF would need a reboot.
-    Rule({"EKF2_GPS_CTRL": 1.0}, _REFERENCE, clear=2, optional=True, when=("EKF2_HGT_REF",), altitudes=PAD),
-    Rule({"EKF2_RNG_CTRL": 1.0}, _RANGE, among=(0,), optional=True, altitudes=("pad", "sea")),
-    Rule({"COM_THROW_EN": 1.0}, "the vehicle would wait to be thrown", among=(0,), optional=True),
-    Rule({"COM_DISARM_LAND": 1.0}, _IDLE, least=lambda *_: 0.5, limit=20.0, optional=True),
-    Rule({"COM_DISARM_PRFLT": 1.0}, _IDLE, least=lambda *_: 5.0, limit=20.0, optional=True),
-    Rule({"MPC_XY_VEL_ALL": 1.0}, _OVERWRITES, most=lambda _: -1.0, limit=-1.0, optional=True),
-    Rule({"MPC_Z_VEL_ALL": 1.0}, _OVERWRITES, most=lambda _: -1.0, limit=-1.0, optional=True),
+    ParameterRule({"EKF2_GPS_CTRL": 1.0}, _REFERENCE, clear=2, optional=True, when=("EKF2_HGT_REF",), altitudes=PAD),
+    ParameterRule({"EKF2_RNG_CTRL": 1.0}, _RANGE, among=(0,), optional=True, altitudes=("pad", "sea")),
+    ParameterRule({"COM_THROW_EN": 1.0}, "the vehicle would wait to be thrown", among=(0,), optional=True),
+    ParameterRule({"COM_DISARM_LAND": 1.0}, _IDLE, least=lambda *_: 0.5, limit=20.0, optional=True),
+    ParameterRule({"COM_DISARM_PRFLT": 1.0}, _IDLE, least=lambda *_: 5.0, limit=20.0, optional=True),
+    ParameterRule({"MPC_XY_VEL_ALL": 1.0}, _OVERWRITES, most=lambda _: -1.0, limit=-1.0, optional=True),
+    ParameterRule({"MPC_Z_VEL_ALL": 1.0}, _OVERWRITES, most=lambda _: -1.0, limit=-1.0, optional=True),
     *(replace(limited({name: 1.0}, FASTER, _with_reserve, 0.1), also=lowered) for name, lowered in LOWERS.items()),
     limited({"MPC_LAND_SPEED": 1.0}, FASTER, top_speed, 0.1),
-    Rule({"MPC_ACC_HOR": 1.0}, LONGER, least=lambda stated, _: stated.model.braking, limit=15.0, instead=MEASURE),
+    ParameterRule(
+        {"MPC_ACC_HOR": 1.0}, LONGER, least=lambda stated, _: stated.model.braking, limit=15.0, instead=MEASURE
+    ),
     jerking({"MPC_JERK_AUTO": 1.0}, "MPC_ACC_HOR", 80.0),
 )
 
@@ -305,7 +313,9 @@ PX4 = Autopilot(
     projection=px4_projection,
     estimator=230,
     rules=RULES,
-    camera_rules=(Rule({"TRIG_MODE": 1.0}, NO_CAMERA, among=(4, 1), manual=True),),  # the two modes "on command"
+    camera_rules=(
+        ParameterRule({"TRIG_MODE": 1.0}, NO_CAMERA, among=(4, 1), manual=True),
+    ),  # the two modes "on command"
     is_fenced=lambda values: values.get("GF_ACTION") != 0,
     link_rate="its MAV_n_RATE and SER_TELn_BAUD",
 )

@@ -43,7 +43,7 @@ a drone leaves its column unheard:
   guarantee: S10
 both robots of a pair win the tie:
   file: safety/rules/flight/grounded.py
-  old: (is_down, peers.is_other_grounded) if other else (peers.is_other_grounded, is_down)
+  old: (is_down, self._is_other_grounded) if other else (self._is_other_grounded, is_down)
   new: bool(other), False
   origin: docs/specification/guarantees.md
   guarantee: partitions

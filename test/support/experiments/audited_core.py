@@ -9,15 +9,32 @@ import ast
 from pathlib import Path
 
 import swarm_consensus
+from swarm_consensus.safety.rules import TABLE
 
 PACKAGE = Path(swarm_consensus.__file__).parent
-# the node, and the files on which a guarantee rests although only proposers import them
-ROOTS = ("ros/robot/robot_node", "robot/tracking/pass_through", "robot/planning/geofence", "systems/zones/component")
+# the node, and the files on which a guarantee rests although only proposers or a table import them
+ROOTS = (
+    "ros/robot/robot_node",
+    "robot/tracking/pass_through",
+    "robot/planning/geofence",
+    "systems/zones/component",
+    "scanners/extension",
+    "flight/sortie",
+    "territories/extension",
+    "rovers/site_extension",
+    "safety/rules/rovers/clearances",
+    *[f"safety/rules/{path.rpartition('.')[0].replace('.', '/')}" for _, path, _ in TABLE],
+)
 SHIELD = "safety/shield"
 # imports elsewhere lead to no motion
 FOLLOWED = (
     "safety/",
     "robot/",
+    "scanners/",
+    "flight/",
+    "territories/store",
+    "rovers/site_change",
+    "rovers/site_switch",
     "network/",
     "utilities/arrays",
     "utilities/receipts",
@@ -30,26 +47,24 @@ PROPOSERS = (
     "robot/guidance/",
     "robot/planning/",
     "robot/plugins/",
+    "robot/shaping",
     "robot/status",
+    "scanners/gaze",
+    "flight/ground_avoidance",
     "systems/zones/approach",
     "systems/zones/status",
 )
-# what the shield needs only for line of sight, scans, people, margins, a fleet that changes, bodies and zones
+# what the shield needs only for line of sight, margins, a fleet that changes, and the rules of extensions
 BEYOND_S2 = (
     "sight/",
-    "sensing/",
+    "rules",
+    "settings/",
+    "scan",
     "link_obstruction",
     "tangents",
     "wall_margin",
     "ledger",
-    "territor",
-    "body/",
-    "teammate",
-    "pairing",
-    "promised_areas",
-    "speed_bound",
-    "speed_limits",
-    "zones",
+    "territory",
 )
 
 

@@ -23,6 +23,8 @@ class GroundedRule(Rule):
         self._config = safety.config
         self._peers = safety.peers
         self._peer = safety.config.roster[safety.config.index]
+        self._safety = safety
+        self._is_other_grounded = False  # the only other robot is a drone on the ground
         self._tick = 0
         self._grounded = -1  # tick of its last state on the ground, until a quorum has heard a later one
 
@@ -31,7 +33,7 @@ class GroundedRule(Rule):
         self._choose_casting(self._grounded >= 0)
         if self._grounded >= 0 and self._peers.lease.is_granted(self._grounded + 1):
             self._grounded = -1
-        if self._peers.reserves:  # that moves no vehicle
+        if self._safety.reserves:  # that moves no vehicle
             self._choose_casting(False)
 
     def _choose_casting(self, is_down: bool) -> None:
@@ -41,15 +43,16 @@ class GroundedRule(Rule):
             return
         other: int = 1 - config.index
         is_newest = 0 <= peers.newest(other) == peers.lease.last[other]
-        peers.is_other_grounded = is_newest and peers.silent.is_grounded(other)
-        first, second = (is_down, peers.is_other_grounded) if other else (peers.is_other_grounded, is_down)
+        self._is_other_grounded = is_newest and peers.silent.is_grounded(other)
+        first, second = (is_down, self._is_other_grounded) if other else (self._is_other_grounded, is_down)
         peers.liveness.casting = 2 if first and not second else 1
 
     def supervise(self, permit: MotionPermit) -> None:
         if self._grounded >= 0:
             permit.pinned = _IN_COLUMN
-        if self._peers.is_other_grounded:
+        if self._is_other_grounded:
             permit.needs_link = False
+            permit.has_movers = False
 
     def note_step(self, setpoint: Vector, tail: Vector | None) -> None:
         if tail is not None and is_grounded(self._peer, setpoint, tail[2], self._config.terrain):

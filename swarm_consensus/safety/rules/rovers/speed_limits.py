@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from swarm_consensus.safety.gate import ROUNDING_SHARE
 from swarm_consensus.safety.rules.rovers.body.momentum import Momentum
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE
-from swarm_consensus.safety.rules.rovers.speed_bound import SpeedBound
+from swarm_consensus.safety.rules.rovers.body.speed_bound import SpeedBound
 from swarm_consensus.safety.vehicle import RESERVE, VehicleModel
 from swarm_consensus.utilities.arrays import Vector, norm
 

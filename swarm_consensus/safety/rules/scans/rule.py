@@ -42,7 +42,7 @@ class ScanRule(Rule):
         self._walls = safety.walls
         self._lookahead = Lookahead(safety.config)
         self.perception = Perception(safety.config, safety.walls.lookout)
-        safety.peers.is_sensed = partial(shows, safety.config)
+        safety.peers.silent.is_sensed = partial(shows, safety.config)
         self.used: list[Scan] = []
         self.has_forgotten = False
         self.lacks_clearance: Callable[[], bool] | None = None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import deque
 
-from swarm_consensus.safety.rules.rovers.speed_bound import SpeedBound
+from swarm_consensus.safety.rules.rovers.body.speed_bound import SpeedBound
 from swarm_consensus.safety.vehicle import VehicleModel
 
 
