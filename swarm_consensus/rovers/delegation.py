@@ -29,10 +29,11 @@ from swarm_consensus.rovers.controller_path import ControllerPath, way_to
 from swarm_consensus.rovers.docking import docked_within
 from swarm_consensus.rovers.positioning import commanded
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.rovers.corridor import MOUTH, SPEED
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
 from swarm_consensus.safety.rules.rovers.rule import RoverRule
 from swarm_consensus.safety.rules.rovers.speed_limits import CRUISE
 from swarm_consensus.safety.rules.rovers.zone_rule import ZoneRule
+from swarm_consensus.safety.settings.corridor import MOUTH
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.utilities.arrays import Array, spatial
 

@@ -20,8 +20,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.rovers.station_lookout import StationLookout
 from swarm_consensus.rovers.waiting_place import ROOM, centre_line, waiting_place
 from swarm_consensus.rovers.wide_corners import widest_offset
-from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH
-from swarm_consensus.safety.settings.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
 from swarm_consensus.utilities.arrays import Array
 
 _EARLY: Final = 7.0  # m before the first place in the queue, from which a robot heads for its own

@@ -17,8 +17,8 @@ from swarm_consensus.robot.plugins.component import Override
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.rovers.positioning import Positioning, UnicycleSteering, commanded
 from swarm_consensus.safety.reasons import Hold, Reason
-from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH, SPEED
-from swarm_consensus.safety.settings.corridor import ApproachCorridor
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
+from swarm_consensus.safety.settings.corridor import HALF_WIDTH, MOUTH, ApproachCorridor
 from swarm_consensus.utilities.arrays import Array
 
 _LINED_UP: Final = 0.05  # m from the entrance, at which a rover turns into the corridor

@@ -13,8 +13,8 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.robot.tracking.following import EASE, VehiclePose
 from swarm_consensus.rovers.positioning import UnicycleSteering
-from swarm_consensus.safety.rules.rovers.corridor import MOUTH, SPEED
-from swarm_consensus.safety.settings.corridor import ApproachCorridor
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
+from swarm_consensus.safety.settings.corridor import MOUTH, ApproachCorridor
 
 RANGE: Final = 3.0  # m from the entrance, within which a rover runs in
 _STRAIGHT: Final = 0.3  # m before the entrance, at which the arc ends

@@ -11,8 +11,7 @@ import shapely
 
 from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.planning.zone_costs import ZoneTraffic
-from swarm_consensus.safety.rules.rovers.corridor import MOUTH
-from swarm_consensus.safety.settings.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import MOUTH, ApproachCorridor
 from swarm_consensus.utilities.arrays import Array, length
 
 ROOM: Final = 0.8  # m beyond their separation, at which a robot that stands does not slow down one that passes

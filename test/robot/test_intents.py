@@ -16,7 +16,10 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.intents import Intent, Source, TripGoal
 from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.plugins.component import SystemComponent
+from swarm_consensus.robot.plugins.guarded_component import GuardedComponent
+from swarm_consensus.robot.plugins.hook_source import HookSource
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.utilities.plugins import PluginError
 
 NORTH, SOUTH, WEST, EAST = (0.0, 1.0), (0.0, -1.0), (-1.0, 0.0), (1.0, 0.0)  # the mission's goal is in the east
 
@@ -208,6 +211,22 @@ def test_the_hooks_of_a_component_become_an_intent(orders, at):
     assert flight.fly() == NORTH
     assert flight.intents.driver is Source.USER_SYSTEM
     assert flight.intents.winner.dock_target().tolist() == [0.0, 3.0]
+
+
+@pytest.mark.parametrize(
+    ("route", "path"), [([[1, 2], [3, 4]], [[1, 2], [3, 4]]), ((3, 4), [[3, 4]]), ([1, 2, 3], None)]
+)
+def test_the_route_of_a_users_component_is_the_path_of_its_intent(route, path):
+    class Errand(SystemComponent):
+        def route(self):
+            return route
+
+    guarded = GuardedComponent("errand", Errand())
+    found = HookSource(guarded).intent().path()
+    assert (None if found is None else found.tolist()) == path
+    if path is None:
+        with pytest.raises(PluginError, match="a route must be"):
+            guarded.reason_to_hold()
 
 
 def test_the_specification_has_the_same_table():

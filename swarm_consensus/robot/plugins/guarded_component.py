@@ -83,6 +83,15 @@ def _point(value: Any) -> Array | None:
     return point
 
 
+def _path(value: Any) -> Array | None:
+    if value is None:
+        return None
+    path = np.array(value, dtype=float, ndmin=2)
+    if path.ndim != 2 or path.shape[1] != 2 or not len(path) or not np.isfinite(path).all():
+        raise ValueError(f"a route must be one or more points of two finite numbers, got {value!r}")
+    return path
+
+
 def _messages(messages: Iterable[Raw]) -> tuple[Raw, ...]:
     found = tuple([Raw(bytes(each)) for each in messages])
     for each in found:
@@ -113,6 +122,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "close": _ignore,
     "aim": _point,
     "goal": _point,
+    "route": _path,
     "say": _messages,
     "reserved_bytes": int,
     "value": lambda value: None if value is None else np.array(value, dtype=float).reshape(-1),

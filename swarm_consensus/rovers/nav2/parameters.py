@@ -10,8 +10,9 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.destination import Destination
 from swarm_consensus.rovers.delegation import COMMAND_S, HANDOVER
 from swarm_consensus.rovers.docking import docked_within
-from swarm_consensus.safety.rules.rovers.corridor import MOUTH, SPEED
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
 from swarm_consensus.safety.rules.rovers.speed_limits import COMMAND, CRUISE
+from swarm_consensus.safety.settings.corridor import MOUTH
 
 Nav2Parameters: TypeAlias = Mapping[str, Any]
 CONTROLLER, DOCKING = "controller_server", "docking_server"

@@ -8,6 +8,8 @@ from typing import Final
 
 from swarm_consensus.safety.vehicle import VehicleModel
 
+HALF_WIDTH: Final = 0.12  # m
+MOUTH: Final = 0.2  # m, by which a corridor's rectangle extends behind the entrance
 _OVERRUN: Final = 0.02  # m, by which a corridor extends beyond the pose, besides the localisation error
 
 

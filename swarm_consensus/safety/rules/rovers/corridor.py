@@ -16,12 +16,10 @@ from swarm_consensus.safety.limits import Limit, SpeedRule
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.rule import Measurement, Rule, RuleRow, SpeedCaps
 from swarm_consensus.safety.rules.rovers.speed_limits import COMMAND
-from swarm_consensus.safety.settings.corridor import ApproachCorridor, overrun
+from swarm_consensus.safety.settings.corridor import HALF_WIDTH, MOUTH, ApproachCorridor, overrun
 from swarm_consensus.safety.span import RobotPlace
 
 SPEED: Final = 0.3  # m/s, that neither the setpoint nor any point of the body exceeds in a corridor
-HALF_WIDTH: Final = 0.12  # m
-MOUTH: Final = 0.2  # m, by which the rectangle extends behind the entrance
 _EDGE: Final = 0.05  # m beyond the rectangle, within which a placed robot counts as inside
 _LIMIT: Final = Limit("corridor")
 

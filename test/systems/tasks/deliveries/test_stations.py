@@ -20,7 +20,8 @@ from swarm_consensus.evaluation.speeds import fastest_speed
 from swarm_consensus.run.experiment import resolve
 from swarm_consensus.run.options import Options
 from swarm_consensus.safety.limits import Limit
-from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, SPEED
+from swarm_consensus.safety.rules.rovers.corridor import SPEED
+from swarm_consensus.safety.settings.corridor import HALF_WIDTH
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.systems.tasks.board.validation import TaskValidator
 from swarm_consensus.systems.tasks.model.status import TaskStatus

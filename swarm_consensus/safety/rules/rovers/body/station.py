@@ -12,8 +12,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.safety.obstacles import Decomposition
 from swarm_consensus.safety.rules.rovers.body.shape import HEADING_ERROR, NOISE, STEERING, BodyShape, BodySweep
-from swarm_consensus.safety.rules.rovers.corridor import MOUTH
-from swarm_consensus.safety.settings.corridor import ApproachCorridor, overrun
+from swarm_consensus.safety.settings.corridor import MOUTH, ApproachCorridor, overrun
 from swarm_consensus.safety.vehicle import VehicleModel
 
 _COARSE: Final = 0.03  # m that the seen floor loses to the spacing of the beams, and to simplification

@@ -17,11 +17,10 @@ import shapely
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.rules.rovers.body.shape import NOISE as ODOMETRY_NOISE
 from swarm_consensus.safety.rules.rovers.body.shape import SLIP
-from swarm_consensus.safety.rules.rovers.corridor import HALF_WIDTH, MOUTH
 from swarm_consensus.safety.rules.rovers.teammates.hiding_places import TOLERANCE, centre_of
 from swarm_consensus.safety.rules.rovers.teammates.sweep import passing_smear
 from swarm_consensus.safety.scan import Scan
-from swarm_consensus.safety.settings.corridor import overrun
+from swarm_consensus.safety.settings.corridor import HALF_WIDTH, MOUTH, overrun
 from swarm_consensus.safety.settings.teammates import TeammateModel, TeammateShape
 from swarm_consensus.utilities.arrays import Array, length
 
