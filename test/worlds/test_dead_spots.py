@@ -165,7 +165,8 @@ def test_a_robot_without_contact_stops_in_time_and_a_joystick_fetches_it_slowly(
     assert np.linalg.norm(sim.state.velocities[0]) < 0.05
     speeds = [np.linalg.norm(sim.step(commands={"r0": (-1, 0, 0, 0)}).velocities[0]) for _ in range(20)]
     agent = sim._loop.agents[0]
-    assert agent.gated(VelocityCommand(np.array((1.0, 0, 0)), 0.0), agent._given.tick).linear[0] == pytest.approx(0.3)
+    command = agent.gated(VelocityCommand(np.array((1.0, 0, 0)), 0.0), agent.parts.given.tick)
+    assert command.linear[0] == pytest.approx(0.3)
     assert 0.25 < max(speeds) <= 0.3 + 1e-6
 
 

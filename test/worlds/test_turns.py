@@ -10,8 +10,9 @@ import pytest
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
-from swarm_consensus.robot.guidance import guidance
-from swarm_consensus.robot.guidance.arbiter import MotionArbiter, TickContext
+from swarm_consensus.robot.guidance import steps
+from swarm_consensus.robot.guidance.traffic import TrafficRules
+from swarm_consensus.robot.shaping import MotionProposal
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -35,17 +36,18 @@ duration_s: 60
 """
 
 
-class Torn(MotionArbiter):
+class Torn(TrafficRules):
     """Stretches its link at first: the northern robot moves east, the southern one west."""
 
-    def preferred(self, context: TickContext) -> PreferredVelocity:
-        preferred = super().preferred(context)
-        east = 0.5 if context.here.numbers[1] > 0.0 else -0.5
-        return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else preferred
+    def apply(self, proposal: MotionProposal) -> None:
+        super().apply(proposal)
+        east = 0.5 if proposal.now.here.numbers[1] > 0.0 else -0.5
+        if proposal.now.tick < APART:
+            proposal.preferred = PreferredVelocity(np.array([east, 0.0]), arrived=False)
 
 
 def ran() -> Verdict:
-    with mock.patch.object(guidance, "MotionArbiter", Torn):
+    with mock.patch.object(steps, "TrafficRules", Torn):
         return judged_run(parse(WORLD, "doors"), 0)
 
 

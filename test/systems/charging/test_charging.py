@@ -309,7 +309,7 @@ def test_robot_whose_battery_falls_silent_stops(
     last = 30 * agent.config.rate
     modes = [agent.tick(at(tick, place)).status.mode for tick in (last, last + 1)]
     assert modes == ["moving", "waiting for the battery state"]
-    assert agent.parts._shared.energy.charge == 0.5  # by which it bids for tasks
+    assert agent.parts.context.energy.charge == 0.5  # by which it bids for tasks
     assert agent.tick(replace(at(last + 2, place), charge=0.5)).status.mode == "moving"
 
 

@@ -155,7 +155,7 @@ def test_a_drone_keeps_a_limit() -> None:
 
 
 def test_the_verdict_and_the_robot_report_a_vehicle_that_is_too_fast(monkeypatch) -> None:
-    monkeypatch.setattr(ZoneRule, "_limits_about", lambda *_: [])
+    monkeypatch.setattr(ZoneMap, "_limits_about", lambda *_: [])
     sim = Simulation(halls([[-2, 0]], [[3, 0]], zones=[SLOW]))
     arrive(sim)
     assert [each.name for each in sim.verdict().expectations if not each.held] == ["over_zone_speed"]

@@ -169,7 +169,8 @@ def test_drone_whose_pad_a_lost_one_closes_lands_at_the_edge_that_is_nearest_to_
 
 
 def test_drone_with_a_new_battery_does_not_take_off_where_a_lost_one_may_be():
-    goals = {"a": [0, -25], "b": [8, -15], "c": [40, -25]}
+    """The lost drone is 10.8 m away. That is clear of its last state, but not of its linked travel of 9 m."""
+    goals = {"a": [0, -25], "b": [4, -15], "c": [40, -25]}
     site = world(3, "a", mission={"behaviour": "go_to", "goals_m": goals}, faults=[{"robot": "b", "crash_s": 30}])
     del site["tasks"], site["agreement"]
     day = Day(site)
