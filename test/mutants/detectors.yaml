@@ -268,7 +268,7 @@ any resume confirms the near zone: test/robot/test_near_zone_store.py::test_resu
 anybody may update the site: test/systems/site_updates/test_updates_with_faults.py::test_robots_refuse_the_signature_of_a_commander[2]
 assumed brakes allow the full speed: test/scenario/test_assumed_brakes.py::test_a_cart_with_the_weakest_brakes_stays_clear_of_a_wall[joystick]
 blocked robots take no turns to stop: test/robot/test_time_slicing.py::test_unblocked_robot_never_stops_and_an_announced_stop_is_kept
-both robots of a pair win the tie: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
+both robots of a pair win the tie: test/safety/test_drones_out_of_contact.py::test_both_fly_on_if_the_first_keeps_the_tie_on_the_ground
 checksums ignore the data: test/agreement/test_storage.py::test_an_altered_row_is_named_and_refused[UPDATE log SET data = x'93010161' WHERE place = 2-entry 2]
 commands are forgotten before old odometry shows them: test/safety/test_rectangle.py::test_the_travel_covers_every_command_that_old_odometry_cannot_show[0.5]
 corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_rectangle_that_spins_has_slowed_its_corners_when_a_person_reaches_them
