@@ -18,6 +18,7 @@ from swarm_consensus import Simulation
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.ground_station.console.background import Background
+from swarm_consensus.ground_station.fleet.administrator import with_administrator
 from swarm_consensus.ground_station.preflight.checks import settings_digest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.fingerprint import fingerprint_of
@@ -163,13 +164,13 @@ def test_a_fleet_carries_its_map_and_notices_a_change(site: Path, capsys: pytest
     assert "has changed" not in capsys.readouterr().err
     (site / "maps").rename(site / "moved")
     written(site, map="moved/stockroom.yaml")
-    assert compared(load(path)) == compared(load(fleet / "r0" / "world.yaml"))
+    assert compared(with_administrator(load(path))) == compared(load(fleet / "r0" / "world.yaml"))
     (site / "moved").rename(site / "maps")
     add_pallet(site)
-    assert compared(load(written(site)))[0] != compared(load(fleet / "r0" / "world.yaml"))[0]
+    assert compared(with_administrator(load(written(site))))[0] != compared(load(fleet / "r0" / "world.yaml"))[0]
     assert main(make) == 0
     assert "the map maps/stockroom.yaml has changed: stop all robots" in capsys.readouterr().err
-    wanted = compared(load(path))
+    wanted = compared(with_administrator(load(path)))
     shutil.rmtree(site)
     assert compared(load(fleet / "r0" / "world.yaml")) == wanted
     background = Background(load(fleet / "ground-station" / "world.yaml"))
