@@ -1,10 +1,12 @@
 """The API reference offers names one by one, and each of them exists."""
 
+import inspect
 import re
 from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 
+import msgspec
 import pytest
 
 ROOT = Path(__file__).parents[1]
@@ -22,9 +24,11 @@ def test_the_reference_has_no_whole_module():
 
 
 @pytest.mark.slow
-def test_each_entry_can_be_imported():
+def test_each_entry_can_be_imported_and_each_record_shows_its_signature():
     has_ros = find_spec("rclpy") is not None
     for name in entries():
         if has_ros or not name.startswith("swarm_consensus.ros."):
             module, _, attribute = name.rpartition(".")
-            assert hasattr(import_module(module), attribute), name
+            entry = getattr(import_module(module), attribute)
+            if isinstance(entry, type) and issubclass(entry, msgspec.Struct):
+                assert [*inspect.signature(entry).parameters] == [*entry.__struct_fields__], name

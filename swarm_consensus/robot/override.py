@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Hold
-
-if TYPE_CHECKING:
-    from swarm_consensus.safety.settings.corridor import ApproachCorridor
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 
 
 class LawOutput(msgspec.Struct, frozen=True):
