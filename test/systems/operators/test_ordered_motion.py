@@ -165,7 +165,7 @@ def test_a_drone_with_an_autopilot_flies_to_a_goal_given_during_take_off_at_its_
     keys = {"vehicles": {"copter": copter}, "armed": False, "sortie": {"boot_s": 0}, "altitude_m": [1, 8]}
     keys["robots"] = [{"name": "r0", "vehicle": "copter", "position_m": [0, 0, 5]}]
     keys["control"] = {}
-    orders = [order(2, "arm"), order(12, "goto", goal_m=[3, 0]), order(28, "goto", goal_m=[3, 0, 3])]
+    orders = [order(3, "arm"), order(12, "goto", goal_m=[3, 0]), order(28, "goto", goal_m=[3, 0, 3])]
     flown = fly(world([[0, 0, 5]], orders, 38, **keys))
     obeys = next(tick for tick, (status,) in enumerate(flown.statuses) if status.orders and status.orders.goal)
     assert flown.statuses[obeys][0].state is LifeState.TAKING_OFF
