@@ -387,12 +387,14 @@ def _describe(name: str, scenario: Scenario, scaling: str) -> None:
     from swarm_consensus.scenario.checks.fleet import placeholders  # noqa: PLC0415
     from swarm_consensus.scenario.checks.missions import mission_summary  # noqa: PLC0415
     from swarm_consensus.scenario.checks.progress import progress_warnings  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.room import room_lines  # noqa: PLC0415
     from swarm_consensus.scenario.checks.vehicles import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.systems import systems_of  # noqa: PLC0415
 
     sys.stderr.writelines(f"swarm: warning: {warning}\n" for warning in progress_warnings(scenario, name))
     sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{scaling}")
     sys.stdout.writelines(f"{name}: {line}\n" for line in (mission_summary(scenario), *consequences(scenario)))
+    sys.stdout.writelines(f"{name}: {line}\n" for line in room_lines(scenario))
     sys.stdout.writelines(f"{name}: {line}\n" for each in systems_of(scenario) for line in each.forecasts(scenario))
     is_real_site = scenario.included_map or scenario.floor_plan or scenario.origin
     if is_real_site:

@@ -62,7 +62,7 @@ class Airspace:
         ground = ground_at(self._config.terrain, neighbours.places.x[robot], neighbours.places.y[robot])
         airborne = neighbours.places.z[robot] - ground > self._config.roster[robot].height + _AIRBORNE
         if not neighbours.descends(robot):
-            return 0.0 if robot in neighbours.lost else apart - _NOISE
+            return 0.0 if robot in neighbours.lost else apart - neighbours.margins.saved(robot) - _NOISE
         if robot in neighbours.lost:  # it kept its distance until it stopped, so it endangers only lower robots
             return apart + rho - _NOISE if airborne and gap.own.z < gap.top - _AIRBORNE else 0.0
         if airborne:
@@ -116,30 +116,6 @@ class Airspace:
             return preferred
         up = max(side * preferred[2], min(max(lack, -climb), climb))
         return shortened(preferred[0], preferred[1], side * up, self._speed)
-
-    def keep_right(self, neighbours: Neighbours, preferred: Vector) -> Vector:
-        """Turn a preferred velocity, m/s, to the right of the drones ahead that this one may not pass over.
-
-        Position errors make their columns metres wide. The right-hand rule turns only once a robot is blocked, and by
-        then several of them enclose each other. Turning early, they form a roundabout.
-        """
-        here, places, course = neighbours.here, neighbours.places, math.atan2(preferred[1], preferred[0])
-        turn = 0.0  # rad, clockwise
-        for robot in neighbours.uncertain:
-            if robot in neighbours.lost:  # its last frame still has a velocity
-                continue
-            u, v, _ = neighbours.velocity(robot)
-            is_under_way = neighbours.pushes(robot) or math.hypot(u, v) > 0.1 * self._speed
-            is_oncoming = is_under_way and u * preferred[0] + v * preferred[1] < 0.5 * self._speed * math.hypot(u, v)
-            if is_oncoming and neighbours.keeps_column(robot) and self._meets(neighbours, robot, preferred):
-                x, y = places.x[robot] - here.x, places.y[robot] - here.y
-                width = neighbours.margins.apart[robot] + places.rho[robot]
-                tangent = math.asin(width / max(math.hypot(x, y), width))
-                bearing = math.remainder(course - math.atan2(y, x), math.tau)  # clockwise from the course
-                if abs(bearing) < tangent:
-                    turn = max(turn, bearing + tangent)
-        cosine, sine = math.cos(turn), math.sin(turn)
-        return cosine * preferred[0] + sine * preferred[1], cosine * preferred[1] - sine * preferred[0], preferred[2]
 
     def _meets(self, neighbours: Neighbours, robot: int, preferred: Vector) -> bool:
         """Return whether the current velocities would soon violate the horizontal separation from a robot."""

@@ -50,5 +50,3 @@ class AirspaceExtension(Extension):
         robot, neighbours = self._robot, self._robot.neighbours
         if neighbours.uncertain and proposal.preferred.pushing and robot.intents.urgent is None:
             proposal.velocity = self._airspace.overfly(neighbours, proposal.velocity, robot.geofence.band)
-            if not proposal.preferred.keeps_course:
-                proposal.velocity = self._airspace.keep_right(neighbours, proposal.velocity)

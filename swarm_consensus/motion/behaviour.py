@@ -303,7 +303,7 @@ class Situation(msgspec.Struct, frozen=True):
     base : int or None
         Index of the stationary robot. None if all robots move.
     standoff : float
-        Distance beyond `separation` at which the filter holds a vehicle that has a command timeout, m; else 0.
+        Distance beyond `separation` that a vehicle with a command timeout needs to move freely, m; else 0.
     is_neighbour : ndarray of bool
         Whether a law should listen to each other robot, shape (k,), by the world file's ``mission.graph``. Without a
         graph, these are the robots whose last directly received frame is younger than ``control.max_age_s``.

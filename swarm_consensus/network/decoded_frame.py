@@ -28,6 +28,7 @@ from swarm_consensus.network.frame import (
 )
 
 DIGEST: Final = "territories"  # the topic of the digest of the sender's territories, if it knows any
+PLANES: Final = "~planes"
 # the topics of notes that only the robot itself may send
 RESERVED: Final = frozenset(
     {
@@ -45,6 +46,7 @@ RESERVED: Final = frozenset(
         "world",
         "~area",
         "~pairing",
+        PLANES,
     }
 )
 WANTS: Final = "wants"

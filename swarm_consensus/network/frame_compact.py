@@ -17,7 +17,7 @@ from msgspec import Raw
 
 from swarm_consensus.utilities.arrays import Vector
 
-_TOPICS: Final = ("echo", "wants", "members", "here", "bounds", "come", "plan", "view", "sight")
+_TOPICS: Final = ("echo", "wants", "members", "here", "bounds", "come", "plan", "view", "sight", "~planes")
 _PREFIXES: Final[list[bytes]] = [  # how messages begin in format 1; the index is the code, so only append
     b"\x92\xa9sightings",
     b"\x92\xa6trails",

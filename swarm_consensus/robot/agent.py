@@ -126,6 +126,7 @@ class Agent:
             robot.silence.update(given.tick)
         admission.observe(robot.neighbours, life, robot.systems, given.tick)
         shield.supervise(admission.started and admission.out, admission.hold)
+        robot.plane_choice.announce(given.tick)
         robot.guidance.observe(now, admission.started)
         life.faults.note_pose(tracking.off if tracking.monitor.waits else None, tracking.monitor.has_given_up)
         life.observe(now, admission.unfit, robot.radio.stop(shield.cut_off), admission.unacknowledged())

@@ -167,8 +167,10 @@ class Intents:
         Why the robot makes room for another one, which overrides the mission's reasons to wait; or None.
     errand
         Why it returns or lands, for the status; or None.
-    starts_at_once
-        The robot must be able to move in any tick, so it announces no stop unless another robot is near.
+    plans_traffic
+        Right of way plans the robot's way past the others.
+    keeps_lane, passes_closely
+        In this tick, traffic rules steer it along a wall on purpose; and nearer to another rover than usual.
     controller
         The external controller, which may carry out the winner's motion.
     """
@@ -182,7 +184,9 @@ class Intents:
         self.detour: Callable[[], Array] | None = None
         self.urgent: Hold | None = None
         self.errand: Hold | None = None
-        self.starts_at_once = False
+        self.plans_traffic = False
+        self.keeps_lane = False
+        self.passes_closely = False
         self.controller = ControllerState()
 
     def add(self, source: MotionSource) -> None:

@@ -17,6 +17,7 @@ from swarm_consensus.robot.intents import Intents
 from swarm_consensus.robot.life.control import LifeControl
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.peers.neighbours import Neighbours
+from swarm_consensus.robot.peers.plane_choice import PlaneChoice
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.plugins.components import Components
@@ -65,6 +66,7 @@ class Parts:
         self.silence = SilenceStore(config, self.neighbours.lease, disk)
         self.shield = shield(config, self.neighbours)
         self.rules = self.shield.filter
+        self.plane_choice = PlaneChoice(config, self.neighbours, self.shield)
         self.tracking = VehicleTracking(config, self.shield)
         self.life = LifeControl(config, self.shield, self.orders, self.geofence, disk, self.systems.errors)
         self.guidance = MotionGuidance(

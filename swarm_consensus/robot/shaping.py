@@ -37,7 +37,8 @@ class ShapingStep(IntEnum):
     STANDSTILL = auto()  # an announced stop, a constraint that allows no motion, or a reservation
     # These assist the source. With ``mission.assist: false``, a law's velocity skips them.
     VERTICAL_SPEED = auto()
-    AIRSPACE = auto()  # extension: drones pass each other in good time
+    AIRSPACE = auto()  # extension: drones pass above and below each other in good time
+    KEEPING_RIGHT = auto()
     RIGHT_HAND_RULE = auto()
     UNHEARD_ROBOTS = auto()  # extension: a wide berth for robots that only scanners show
     WALL_DISTANCE = auto()

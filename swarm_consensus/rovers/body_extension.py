@@ -33,7 +33,6 @@ class RoverExtension(Extension):
     def sense(self, now: TickContext) -> None:
         """The shield has read the requests of the last tick. Those of this tick are made anew."""
         now.corridor = self._corridor.active
-        self._robot.intents.starts_at_once = now.corridor is not None
         self._corridor.requested = None
         self._body.requested = False
 

@@ -14,13 +14,13 @@ from swarm_consensus.run.terminal import terminal
 # These rewrite committed files, so they run only when named.
 MADE = {
     "agreement_pictures",
-    "consensus_animation",
     "console_screenshots",
     "deliveries_animation",
     "job_pictures",
     "law_pictures",
     "play_picture",
     "readme_animation",
+    "swarm_animations",
 }
 
 

@@ -96,7 +96,8 @@ class BaseCase:
         return False
 
     def _is_too_close(self, robot: int) -> bool:
-        peers, reach = self._peers, self._config.roster[robot].reach
+        peers = self._peers
+        reach = self._config.roster[robot].reach + peers.margins.relief
         return peers.newest(robot) >= 0 and self._counts(robot) and bool(peers.slack(robot) < -reach)
 
     def _counts(self, robot: int) -> bool:
@@ -122,11 +123,17 @@ class BaseCase:
         is_bound = (peers.knows_place(robot) and is_latest) or robot in peers.silent.absent
         return 0.0 if is_bound else peers.places.rho[robot]
 
+    def _saved(self, robot: int) -> float:
+        """Return the part of the separation that two rovers do without while they pass closely, m."""
+        peers = self._peers
+        is_bound = peers.margins.planes.binds(robot, peers.liveness.tick + 1, peers.places.ticks[robot])
+        return peers.margins.saved(robot) if is_bound and peers.keeps_planes(robot) else 0.0
+
     def _check_robots(self) -> None:
         peers = self._peers
         for robot in peers.placed:
             lack = self.uncertainty(robot) - peers.slack(robot)
-            if lack > _EXACT and self._counts(robot):
+            if lack > _EXACT and lack > self._saved(robot) and self._counts(robot):
                 span, name = peers.places.span(robot), self._config.roster[robot].name
                 span.find_nearest_points()
                 repair = f", or switch {name} on" if robot in peers.lost else ""

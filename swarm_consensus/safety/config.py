@@ -16,6 +16,8 @@ if TYPE_CHECKING:
     from swarm_consensus.safety.settings.terrain import Terrain
 
 _LINKED_TRAVEL: Final = 6.0  # m, for which the region around a lost robot is small enough
+PASSING_MARGIN: Final = 0.15  # m beyond their separation, that two robots need for their planes while they move
+_GIVEN_UP: Final = 2.0 / 3.0  # of the bound beyond that of creeping; the rest allows half the speed limit
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +50,10 @@ class Peer:
     creep_reach: float = 0.0  # m, tracking error bound at creeping speed, or less
 
     @property
+    def greatest_relief(self) -> float:
+        return relief_for(self.reach, self.creep_reach)
+
+    @property
     def lands(self) -> bool:
         """Whether it has an autopilot, which lands it where it is if its node or its radio fails."""
         return self.flies and self.trails
@@ -59,6 +65,11 @@ def start_tolerance(reach: float, error: float) -> float:
     The localisation error counts twice, because the position was surveyed with a similar receiver.
     """
     return reach + 2.0 * error
+
+
+def relief_for(reach: float, creep_reach: float) -> float:
+    """Return the part of its tracking error bound that a rover gives up to pass closely, m (`close_passing`)."""
+    return _GIVEN_UP * (reach - creep_reach)
 
 
 def sight_room(roster: tuple[Peer, ...], peer: Peer) -> float:

@@ -6,12 +6,14 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from swarm_consensus.safety.area_rules import AltitudeRule, ClosedAreaRule
+from swarm_consensus.safety.close_passing import ClosePassing
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Closed
 from swarm_consensus.safety.neighbour_rule import NeighbourRule
 from swarm_consensus.safety.obstacles import FreeSpace
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.plane_rule import PlaneRule
 from swarm_consensus.safety.rule import ExcessError, Measurement, Rule, RuleRow, SpeedCaps
 from swarm_consensus.safety.wall_rule import WallRule
 
@@ -19,7 +21,7 @@ _Kind = TypeVar("_Kind")
 
 
 class SafetyFilter:
-    """It begins with the four rules that every robot has. `rules` are in the order of their rows."""
+    """It begins with the five rules that every robot has. `rules` are in the order of their rows."""
 
     def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
         self.config = config
@@ -33,7 +35,12 @@ class SafetyFilter:
         self._closed = ClosedAreaRule(config, peers, self.excess)
         self.reserves = False  # the setpoint descends while the vehicle hovers
         self.has_observed = False  # the vehicle may have had commands
-        self.rules: list[Rule] = [self.walls, NeighbourRule(config, peers), self.altitude, self._closed]
+        self.planes = PlaneRule(config, peers)
+        self.rules: list[Rule] = [self.walls, NeighbourRule(config, peers), self.planes, self.altitude, self._closed]
+        self.close_passing: ClosePassing | None = None
+        if self.walls.margin is not None and self.walls.margin.widest > 0.0:
+            self.close_passing = ClosePassing(config.roster[config.index], peers, self.walls.margin, self.planes)
+            self.add(self.close_passing)
 
     def add(self, rule: Rule) -> None:
         """Add a rule for good. Those with the same row stand in the order in which they were added."""

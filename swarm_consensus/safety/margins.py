@@ -6,9 +6,11 @@ import math
 
 import numpy as np
 from librt.vecs import vec
+from mypy_extensions import i64
 
 from swarm_consensus.safety.config import SafetyConfig
 from swarm_consensus.safety.error_bounds import ErrorBounds
+from swarm_consensus.safety.heard_planes import HeardPlanes
 from swarm_consensus.safety.known_places import ROWS
 from swarm_consensus.safety.link_obstruction import sight_margin
 
@@ -28,6 +30,10 @@ class Margins:
         H and V, the sums of both robots' horizontal and vertical position error bounds.
     apart
         The minimum separation at equal altitude, S + H.
+    closest
+        The least that `contact` can become, when two rovers pass closely.
+    relief, offered_relief
+        The part of its tracking error bound that this rover does not need in this tick, and what it announces of that.
     max_length, sight
         R, the maximum length of a maintained link, and c, its clearance from walls that block the radio.
     """
@@ -38,7 +44,11 @@ class Margins:
         self.extra_errors = [0.0] * ROWS
         self.bounds = ErrorBounds(config.index, len(config.roster))
         self.claim = 0.0
+        self.planes = HeardPlanes(ROWS)
         self.contact: vec[float] = vec[float]([0.0] * ROWS)
+        self.closest: vec[float] = vec[float]([0.0] * ROWS)
+        self.relief = 0.0
+        self.offered_relief = 0.0
         self.wide: vec[float] = vec[float]([0.0] * ROWS)
         self.high: vec[float] = vec[float]([0.0] * ROWS)
         self.apart: vec[float] = vec[float]([0.0] * ROWS)
@@ -53,6 +63,9 @@ class Margins:
         for robot, peer in enumerate(config.roster):
             theirs, (horizontal, vertical) = peer.reach + self.extra_errors[robot], self._errors(robot)
             self.contact[robot] = me.radius + mine + peer.radius + theirs
+            self.closest[robot] = self.contact[robot]
+            if config.teammates is None and not (me.flies or peer.flies):
+                self.closest[robot] -= me.greatest_relief + peer.greatest_relief
             self.wide[robot] = wide + horizontal
             self.high[robot] = high + vertical
             self.apart[robot] = self.contact[robot] + self.wide[robot]
@@ -69,6 +82,10 @@ class Margins:
             horizontal += min(report.horizontal - (self.claim if robot == self._own else 0.0), config.radio_range)
             vertical += min(report.vertical, config.altitude[1] - min(config.altitude[0], 0.0))
         return horizontal, vertical
+
+    def saved(self, robot: i64) -> float:
+        """Return by how much less than their separation two rovers need, by the last planes of the other."""
+        return min(self.relief + self.planes.relief_of(robot), self.contact[robot] - self.closest[robot])
 
     def least(self, robot: int) -> float:
         """Return the horizontal distance to keep from a robot by the position error bounds of the world file."""

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from typing import Final
+
+from mypy_extensions import i64
 
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.safety.config import SafetyConfig
@@ -12,20 +15,34 @@ from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.peer_table import PeerTable
-from swarm_consensus.safety.rule import Rule, RuleRow
+from swarm_consensus.safety.planes import Plane
+from swarm_consensus.safety.rule import Measurement, Rule, RuleRow
 from swarm_consensus.safety.separation import keep_apart
+from swarm_consensus.utilities.arrays import Vector
 
 NEAR: Final = [Limit("near", robot) for robot in range(ROBOTS)]  # labels of the constraints, by robot index
 _LINK: Final = [Limit("link", robot) for robot in range(ROBOTS)]
 
 
 class NeighbourRule(Rule):
-    """Each other robot is within its uncertainty radius `rho` of its last known segment."""
+    """Each other robot is within its uncertainty radius `rho` of its last known segment, and behind its planes."""
 
     def __init__(self, config: SafetyConfig, peers: PeerTable) -> None:
         super().__init__(RuleRow.NEIGHBOURS)
         self._peers = peers
         self._lookahead = Lookahead(config)
+        self._rate: float = config.rate
+        self._command_ticks: i64 = 1 + math.ceil(config.roster[config.index].silence * config.rate)
+        self._command_end: i64 = 0  # tick by which this tick's command has ended, even if the node fails
+        self._velocity_x = 0.0  # m/s, of the setpoint in the last tick
+        self._velocity_y = 0.0
+
+    def observe(self, vehicle: Measurement) -> None:
+        self._command_end = vehicle.tick + self._command_ticks
+
+    def note_step(self, setpoint: Vector, tail: Vector | None) -> None:
+        self._velocity_x = self._rate * (setpoint[0] - self._peers.here.x)
+        self._velocity_y = self._rate * (setpoint[1] - self._peers.here.y)
 
     def constrain(self, into: Constraints) -> None:
         peers = self._peers
@@ -39,10 +56,11 @@ class NeighbourRule(Rule):
         gain = self._lookahead.gain
         for robot in range(places.count):
             rho = places.rho[robot]
-            is_near = places.gap[robot] - rho - apart[robot] < horizon
+            slack = places.gap[robot] - rho - apart[robot]
+            is_near = slack < horizon
             if peers.is_uncertain[robot] or (is_near and places.lands[robot]):
                 self._keep_outside_cylinder(into, robot)
-            elif is_near:
+            elif is_near and not self._keep_beyond_plane(into, robot, slack):
                 keep_apart(into, places.span(robot), apart[robot], rho, gain, NEAR[robot])
             if peers.links.holds[robot] and max_length[robot] - places.far[robot] - rho < horizon + step:
                 keep_linked(into, places.span(robot), max_length[robot], rho, step, gain, _LINK[robot])
@@ -53,8 +71,41 @@ class NeighbourRule(Rule):
         cylinder = peers.gap(robot)
         contact = peers.margins.contact[robot]
         rho = peers.places.rho[robot]
+        if self._keep_beyond_plane(into, robot, cylinder.distance - rho - contact):
+            return
         if rho == peers.places.max_travel[robot] and cylinder.distance < contact + rho:
             # the region of a lost robot was shrunk to leave a way out, which reported errors must not close
             cylinder = peers.stated_gap(robot, peers.descends(robot), peers.keeps_column(robot))
             contact = peers.margins.stated_contact(robot)
         keep_outside(into, cylinder, contact, rho, self._lookahead.gain, peers.may_escape(robot), NEAR[robot])
+
+    def _keep_beyond_plane(self, into: Constraints, robot: int, usual_slack: float) -> bool:
+        """Add the certificate that one of a robot's planes gives, and return whether one was added.
+
+        Any certificate is safe, so the one that hinders the present velocity least is taken. `usual_slack` is that of
+        the certificate by the uncertainty radius, m; negative if there is none.
+        """
+        peers, planes = self._peers, self._peers.margins.planes
+        if not planes.binds(robot, self._command_end, peers.places.ticks[robot]) or not peers.keeps_planes(robot):
+            return False
+        here, other = peers.here, peers.places.span(robot).other
+        gain, rounding = self._lookahead.gain, peers.places.rounding[robot]
+        apart = peers.margins.apart[robot] - peers.margins.saved(robot)
+        best: Plane | None = None
+        best_bound = 0.0  # m/s
+        most_spare = -math.inf  # m/s, by which the bound exceeds the present speed towards the robot
+        if usual_slack >= 0.0:
+            towards = self._velocity_x * (other.x - here.x) + self._velocity_y * (other.y - here.y)
+            most_spare = gain * usual_slack - towards / max(peers.places.distance[robot], apart)
+        for plane in planes.of(robot):
+            # a placement may have put it beyond its plane, from where it moves no further
+            border = max(plane.offset, plane.foremost(other) + rounding) + apart
+            if plane.hindmost(here) >= border:
+                bound = gain * (plane.x * here.x + plane.y * here.y - border)
+                spare = bound + plane.x * self._velocity_x + plane.y * self._velocity_y
+                if spare > most_spare:
+                    best, best_bound, most_spare = plane, bound, spare
+        if best is None:
+            return False
+        into.add(-best.x, -best.y, 0.0, 0.0, best_bound, NEAR[robot])
+        return True

@@ -146,6 +146,7 @@ class PeerTable:
         """Read an accepted frame: the sender's own state, and the states that it relays."""
         sender, tick = frame.sender, frame.tick
         self.lease.hear(frame)
+        self.margins.planes.hear(frame)
         epoch, held, anchor = (tick - 1) // self._max_age, frame.held, frame.anchor
         if self._advertisements.put(sender, epoch, held, anchor):
             self.links.topology.note_links(sender, tick - 1, unpack_ids(held), anchor)
@@ -425,6 +426,10 @@ class PeerTable:
     def knows_place(self, robot: int) -> bool:
         """Return whether a robot has acknowledged a state of this one from after its last placement."""
         return self.lease.granted[robot] > self.placed_at
+
+    def keeps_planes(self, robot: int) -> bool:
+        """Return whether a robot's announced planes count: its filter controls its vehicle, and its states arrive."""
+        return self.is_leased and not (robot in self.lost or robot in self.adrift or robot in self.misplaced)
 
     def is_grounded(self, robot: int) -> bool:
         """Return whether a robot's last state is the column of a drone that is on the ground or lands."""

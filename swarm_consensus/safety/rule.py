@@ -29,7 +29,9 @@ class RuleRow(IntEnum):
     SCANS = auto()
     ROVER_BODY = auto()
     TERRITORIES = auto()
+    CLOSE_PASSING = auto()  # core, of a rover whose margin shrinks with its speed
     NEIGHBOURS = auto()  # core: separation and links
+    OWN_PLANES = auto()  # core: those that the robot has announced
     LINE_OF_SIGHT = auto()
     ALTITUDE_BAND = auto()  # core
     TERRAIN = auto()

@@ -10,6 +10,8 @@ D, robot i applies one of two constraints:
 - *Fallback*, otherwise: i must not approach *any* possible position of j, v.w >= ``|v|`` rho. If j may be in any
   direction, i stops.
 
+A plane that j has announced gives a certificate too (`planes`).
+
 *Invariance.* Whenever the distance is below S, neither robot has a certificate, so both apply the fallback and the
 distance does not shrink. A distance that starts at least S therefore never falls below S. The proof assumes only that j
 respects its speed limit and applies the same rule.

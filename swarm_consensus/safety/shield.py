@@ -26,6 +26,7 @@ from swarm_consensus.safety.filter import SafetyFilter
 from swarm_consensus.safety.gate import CommandGate
 from swarm_consensus.safety.limits import Closed
 from swarm_consensus.safety.peer_table import PeerTable
+from swarm_consensus.safety.planes import Plane
 from swarm_consensus.safety.reasons import ActiveStop, Hold
 from swarm_consensus.safety.rule import Measurement, MotionPermit
 from swarm_consensus.safety.rules import add_needed_rules
@@ -83,6 +84,7 @@ class Shield:
         add_needed_rules(self.filter)
         self.walls = self.filter.walls
         self.caps = self.filter.caps
+        self.planes = self.filter.planes
         self.base_case = BaseCase(config, peers, self.filter.rules)
         self.gate = CommandGate(config, self.filter.rules)
         self.blind = BlindLanding(config)
@@ -194,6 +196,16 @@ class Shield:
     def announce_stop(self, until: int) -> None:
         """Promise that the setpoint does not move before this tick. A promise cannot be shortened."""
         self._stays_until = max(self._stays_until, until)
+
+    def pass_closely(self) -> None:
+        """Let a rover slow down in the next tick, so that it needs less room beside other rovers."""
+        if self.filter.close_passing is not None:
+            self.filter.close_passing.request()
+
+    def announce_planes(self, chosen: list[tuple[Plane, int]]) -> None:
+        """Promise to stay behind some planes, each chosen for another robot. Call this before `constraints`."""
+        assert self._constraints is None
+        self.planes.announce(chosen, self._velocity)
 
     @property
     def stays(self) -> bool:
@@ -311,7 +323,8 @@ class Shield:
         limit = odometer.linked_limit(self._tick, peers.lease, peers.links.advertised) if odometer.is_fast else math.inf
         if not self.permit.has_movers:
             return limit
-        return min(limit, odometer.speed_limit(self._tick, peers.places, peers.lease, peers.margins.contact))
+        contact, planes_end = peers.margins.closest, self.planes.last_tick
+        return min(limit, odometer.speed_limit(self._tick, peers.places, peers.lease, contact, planes_end))
 
     @property
     def _is_blind(self) -> bool:

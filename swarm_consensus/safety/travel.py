@@ -11,6 +11,9 @@ granted, since the neighbour has at least that state once a quorum reports the r
 the separation constraint: a certificate implies u <= D - S, and the fallback does not shrink D. The neighbour is thus
 outside the region in which the lost robot has stopped (`farthest_travel`), and the fallback lets it back away.
 
+A certificate by an announced plane (`planes`) implies neither, so the announcing robot takes the least D that its
+neighbour can reach while the plane lasts.
+
 If either robot can land by itself, the first D is the horizontal distance, or S if that is more.
 
 A fast robot also keeps u within `SafetyConfig.linked_travel` for each of its links, with `Odometer.linked_limit`.
@@ -53,6 +56,7 @@ class Odometer:
         self._ticks = vec[i64]([NEVER for _ in range(self._window)])  # of the steps, as a ring
         self._lengths = vec[float]([0.0 for _ in range(self._window)])  # m
         self._newest: i64 = 0  # its index
+        self._announced = 0.0  # ticks for which its planes still last
         self._by_quorum: i64 = 0  # a tick that a quorum has granted
         # m, to the states of stationary robots: by tick, robot and tick of the state, in a ring by tick
         self._gaps: list[dict[tuple[int, int, int], float]] = [{} for _ in range(self._window)]
@@ -82,9 +86,15 @@ class Odometer:
                 most, oldest = min(most, _BETA * contact[robot]), min(oldest, lease.granted[robot])
         return max(most - self._since(oldest), 0.0)
 
-    def speed_limit(self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float]) -> float:
-        """Return the speed that keeps the invariant with every robot, m/s. `contact` is S by robot index, m."""
+    def speed_limit(
+        self, tick: i64, places: KnownPlaces, lease: Lease, contact: vec[float], planes_end: i64 = 0
+    ) -> float:
+        """Return the speed that keeps the invariant with every robot, m/s.
+
+        `contact` is the least S by robot index, m, and `planes_end` the tick at which the last announced plane ends.
+        """
         allowed, is_followed = math.inf, False
+        self._announced = float(max(planes_end - tick, 0))
         self._by_quorum = max(self._by_quorum, tick - self._window)
         gaps = self._gaps[tick % self._window]
         gaps.clear()
@@ -93,7 +103,7 @@ class Odometer:
             if places.travel_ticks[robot] != FOR_EVER and places.ticks[robot] != NEVER:
                 gaps[tick, robot, places.ticks[robot]] = places.gap[robot]
             granted = max(lease.granted[robot], self._by_quorum)
-            near, least = places.gap[robot] - places.rho[robot], contact[robot]
+            near, least = places.gap[robot] - self._approach(places, robot), contact[robot]
             most = self._stride * float(tick - granted)
             if robot != self._own and most + self._longest > _BETA * max(near - most, least):
                 left = self._left(granted, places, robot, least)
@@ -125,7 +135,11 @@ class Odometer:
         gap = places.gap[robot] - travel
         if gaps:
             gap = gaps.get((granted, robot, places.ticks[robot]), gap)
-        return _BETA * max(gap - places.rho[robot], least) - travel
+        return _BETA * max(gap - self._approach(places, robot), least) - travel
+
+    def _approach(self, places: KnownPlaces, robot: i64) -> float:
+        """Return how far a robot may be from its last state, m, now or while it can rely on this robot's planes."""
+        return places.rho[robot] + places.steps[robot] * self._announced
 
     def _follow_quorum(self, tick: i64, lease: Lease) -> None:
         """Find the newest tick that a quorum has granted, by bisection."""

@@ -33,6 +33,7 @@ class WallMargin:
         # m of spare distance within which walls matter
         self.span: float = (self._most - self._least) / SPENT + (_MARGIN if model.localisation[0] else _WIDE_MARGIN)
         self.widest: float = model.reach - self._least  # m, largest `extra`
+        self.greatest_extra = self.widest  # m, that it may choose; see `close_passing`
         self.bound = self._least  # m, the tracking error bound that the controller keeps in this tick
         self.speed = self._slowest  # m/s, up to which it holds
         self.extra = 0.0  # m, by which the margin exceeds the bound at creeping speed
@@ -49,7 +50,7 @@ class WallMargin:
     def update(self, spare: float) -> None:
         """Choose this tick's bound. `spare` is the distance from the nearest wall beyond the creeping clearance, m."""
         width = self._most - self._least
-        spent = min(SPENT * max(spare, 0.0), width)
+        spent = min(SPENT * max(spare, 0.0), width, self.greatest_extra)
         self.bound = self._least + spent
         self.speed = (
             self._fastest if spent >= width else self._slowest + (self._fastest - self._slowest) * spent / width

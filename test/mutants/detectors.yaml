@@ -91,6 +91,7 @@ a member commits without a prepare quorum: test/agreement/test_byzantine.py::tes
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
 a multirotor speeds up at any speed alike: test/robot/test_sudden_stops.py::test_vehicle_stays_near_its_segment[copter_450-8]
+a new announcement ends the earlier planes: test/safety/test_planes.py::test_a_robot_keeps_an_older_plane_after_it_has_announced_a_wider_one
 a new disk forgets the load: test/systems/tasks/deliveries/test_loads.py::test_a_load_outlasts_its_task_and_a_restart_and_a_task_can_unload_it[True]
 a new parking area does not wait for a robot that is cut off: test/systems/site_updates/test_parking_areas.py::test_a_new_area_waits_for_a_robot_that_is_cut_off
 a newcomer gets no advertisement of a lost robot: test/worlds/test_returners.py::test_restarted_robot_goes_around_a_failed_robot
@@ -104,6 +105,13 @@ a placement ignores borders: test/safety/test_territory_rules.py::test_holder_th
 a placement ignores misplaced robots: test/safety/test_base_case.py::test_misplaced_or_uncontrolled_vehicle_counts_for_a_placement_but_stops_no_running_robot[True-misplaced]
 a placement ignores position errors: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_another_stands_and_says_how_far_to_move_it[vague-1.0]
 a placement is not checked: test/safety/test_base_case.py::test_robot_that_is_put_too_close_to_a_wall_stands[rover-0.0]
+a plane certifies a segment that is too near: test/safety/test_planes.py::test_a_plane_gives_no_certificate_to_a_segment_that_is_too_near_to_it
+a plane counts after its end: test/safety/test_planes.py::test_a_plane_counts_only_for_commands_that_end_before_it_does
+a plane counts although its robot was placed beyond it: test/safety/test_planes.py::test_a_robot_that_is_placed_beyond_its_plane_counts_where_it_is
+a plane is kept without the command timeout: test/safety/test_planes.py::test_the_last_command_of_a_failed_node_keeps_its_plane[1]
+a plane may cut the segment: test/safety/test_planes.py::test_a_plane_is_moved_beyond_the_segment_and_the_way_of_the_last_command
+a plane may cut the way of the last command: test/safety/test_planes.py::test_a_plane_is_moved_beyond_the_segment_and_the_way_of_the_last_command
+a plane need not outlast the command timeout: test/safety/test_planes.py::test_a_plane_counts_only_for_commands_that_end_before_it_does
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a power-on forgets a local disarm: test/systems/operators/test_power_on.py::test_a_local_disarm_holds_until_a_later_signed_arm[direct]
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
@@ -126,6 +134,8 @@ a rectangle presumes its circle free in a door: test/safety/test_rectangle.py::t
 a rectangle that keeps its circle ignores what has come near: test/worlds/test_true_bodies.py::test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it[keeps its circle]
 a rectangle turns although it has no gap: test/worlds/test_true_bodies.py::test_a_rectangle_without_a_gap_to_a_teammate_does_not_even_turn
 a rectangle with a blind sector relies on its scans: test/worlds/test_true_bodies.py::test_a_rover_waits_for_a_switched_off_robot_that_its_scans_may_miss[in its blind sector]
+a relief counts before the tracking error has decayed: test/safety/test_close_passing.py::test_two_rovers_come_nearer_by_their_reliefs_once_one_asks[asks1-2]
+a relief counts beside a drone: test/safety/test_close_passing.py::test_a_drone_and_a_rover_keep_their_full_separation
 a remembered scan has no margin across its beams: test/safety/sensing/test_declared_limits.py::test_remembered_scan_allows_for_an_error_across_its_beams
 a removal counts at once: test/robot/test_membership_ledger.py::test_a_removed_member_counts_until_a_quorum_has_acknowledged_the_removal
 a repeated command runs again: test/agreement/test_sessions.py::test_a_command_that_comes_again_is_answered_but_not_done_again
@@ -144,6 +154,7 @@ a reported position error widens no margin: test/robot/test_reported_error.py::t
 a restart ends a promised area: test/safety/test_promised_areas.py::test_a_robot_that_has_started_stands_until_a_quorum_has_heard_it_or_any_promise_has_expired
 a restart ends the doubt about the site: test/systems/site_updates/test_updates_with_faults.py::test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_walls
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
+a restarted robot does not wait for its planes: test/safety/test_planes.py::test_a_restarted_robot_stands_until_its_forgotten_planes_have_ended
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a restarted robot trusts its parking areas: test/systems/site_updates/test_parking_areas.py::test_a_robot_that_was_off_while_an_area_was_added_stands_until_it_has_read_the_log
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
@@ -159,6 +170,7 @@ a robot forgets that it left: test/robot/test_membership.py::test_a_robot_that_h
 a robot gives up a door in a dead spot: test/systems/zones/test_zone_coverage.py::test_a_robot_keeps_the_door_for_its_way_back_and_nobody_reports_it_lost
 a robot goes on before its mark is durable: test/robot/test_near_zone_store.py::test_nothing_enters_the_zone_before_the_mark_is_durable
 a robot grants one that its disk calls silent: test/safety/test_restarted_witness.py::test_robot_that_returns_gets_no_grant_while_the_disk_may_say_that_it_is_silent[slow]
+a robot ignores its own planes: test/safety/test_planes.py::test_a_robot_keeps_an_older_plane_after_it_has_announced_a_wider_one
 a robot judges its speed by the zones of the old site: test/systems/zones/test_speed_limits.py::test_the_limits_of_a_new_site_count_as_met_only_after_a_look_at_its_zones
 a robot keeps the vote of a computer: test/systems/shared_log/test_computers.py::test_a_robot_takes_the_vote_while_the_computer_reboots_and_gives_it_back
 a robot keeps the walls that block the radio: test/systems/site_updates/test_site_dependants.py::test_a_robot_that_has_switched_equals_one_that_was_built_for_the_site[rectangles with scanners]
@@ -190,7 +202,10 @@ a robot's ROS graph reaches the network by default: test/ros/test_confinement.py
 a rover drives along a wall while its error grows: test/robot/test_reported_error.py::test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed[alone]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover may stray a little farther off the floor in every tick: test/safety/test_tolerances.py::test_slow_commands_take_a_rover_off_the_floor_of_its_teammates_only_once
+a rover speeds up beside another: test/safety/test_close_passing.py::test_a_deaf_rover_stays_slow_since_another_may_have_used_its_relief
 a rover swings at its station when its way out is blocked: test/worlds/test_true_bodies.py::test_a_docked_rectangle_that_another_robot_keeps_from_backing_out_waits_without_swinging
+a rover takes back a relief that it has announced: test/safety/test_close_passing.py::test_a_rover_stays_slow_while_a_distant_one_can_still_rely_on_its_relief
+a rover that passes closely keeps its full speed: test/safety/test_close_passing.py::test_two_rovers_come_nearer_by_their_reliefs_once_one_asks[asks1-2]
 a rover that starts alone reverses: test/safety/test_shield.py::test_a_rover_that_starts_alone_does_not_reverse_to_its_setpoint
 a run of returns spans any gap: test/safety/test_teammate_rule.py::test_a_teammate_beside_an_unmapped_wall_is_no_part_of_it
 a running robot ignores a placement beside it: test/safety/test_base_case.py::test_running_robot_stands_if_another_appears_closer_than_its_tracking_error_explains[1.5-True]
@@ -275,7 +290,6 @@ corners keep their speed among people: test/worlds/test_true_bodies.py::test_a_r
 creep mode ends beside unseen floor: test/safety/test_rectangle.py::test_creep_mode_lasts_while_the_walls_are_in_a_blind_sector
 creep mode ends without room: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 direct orders are not stored: test/systems/operators/test_power_on.py::test_an_armed_robot_goes_on_after_a_crash_of_its_node[direct]
-drones do not keep right: test/safety/test_columns.py::test_four_drones_with_plain_gps_form_a_roundabout
 each vote counts twice: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 elections never time out apart: test/agreement/test_raft_rules.py::test_no_campaign_before_the_election_timeout
 entries of another log are accepted: test/agreement/test_log_identity.py::test_a_lone_old_log_is_set_aside_whole_and_its_member_joins
@@ -387,6 +401,7 @@ random 1.48: test/systems/tasks/board/test_task_board.py::test_first_find_ends_a
 ready votes do not spread: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 robots avoid the position in a computer's frames: test/systems/shared_log/test_computers.py::test_rovers_deliver_to_the_position_in_the_frames_of_the_computer[file]
 robots do not follow their planned course: test/worlds/test_traffic.py::test_all_arrive_where_only_one_fits[0-door]
+robots do not keep right: test/worlds/test_close_quarters.py::test_six_crazyflies_trade_places_without_stalling_in_the_middle[0]
 robots do not squeeze past each other: test/worlds/test_traffic.py::test_two_robots_pass_in_a_corridor_wherever_they_meet[7.0]
 robots that meet head on do not step aside: test/motion/deadlock/test_right_hand_rule.py::test_blocked_robot_turns_right_and_returns_when_free[0]
 robots wait for a computer's position: test/systems/shared_log/test_computers.py::test_a_robot_has_a_quorum_with_the_computer_and_none_without[partner0-True]
@@ -394,6 +409,7 @@ roles are fresh without a read: test/systems/operators/test_authority.py::test_a
 roles never become stale: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
 roles stay fresh twice as long: test/systems/operators/test_authority.py::test_a_view_is_fresh_from_the_question_on_for_so_many_ticks
 rovers do not line up at a station: test/systems/tasks/deliveries/test_stations.py::test_a_rover_queues_beside_the_way_out_and_says_for_whom_it_waits
+rovers take no lanes: test/worlds/test_close_quarters.py::test_two_rectangles_keep_right_and_pass_without_stopping[3.2-0.0-0.0]
 scans constrain nothing: test/safety/test_shield_rules.py::test_a_robot_moves_only_into_space_that_valid_beams_of_a_recent_scan_have_shown[nan-0-False]
 separation trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the_freedom_to_approach_a_robot_and_to_leave_it[1.5-False]
 sessions are left out of snapshots: test/agreement/test_sessions.py::test_a_snapshot_remembers_what_was_done
@@ -427,6 +443,7 @@ the ledger is not stored: test/robot/test_membership.py::test_a_robot_that_canno
 the limit of a zone ignores the corners: test/worlds/test_true_bodies.py::test_no_corner_exceeds_the_limit_of_a_zone[0.0]
 the log forgets old sites: test/systems/site_updates/test_folders.py::test_no_number_of_updates_makes_an_old_site_new
 the log takes a part of a batch: test/ground_station/gateway/test_swarm_client.py::test_the_log_takes_all_tasks_of_an_order_or_none
+the offset of a plane is rounded down: test/safety/test_planes.py::test_a_receiver_learns_no_more_than_what_binds_the_sender
 the oldest certificate counts: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[newest_binds]
 the path before a scan does not count: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
 the path ignores commands: test/safety/test_teammate_rule.py::test_a_robot_that_has_just_driven_far_waits_for_a_teammate_that_may_act_on_an_older_scan
@@ -452,6 +469,7 @@ the work of a round can be taken: test/systems/tasks/board/test_task_board.py::t
 thin obstacles between beams are ignored: test/safety/test_shield_rules.py::test_a_scan_frees_no_space_in_which_the_thinnest_obstacle_fits_between_two_beams
 tokens continue from the recovered copy: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
 two poses of one tick discredit the twist: test/robot/test_twist_check.py::test_two_poses_with_the_stamp_of_one_tick_do_not_discredit_the_twist
+unacknowledged travel ignores announced planes: test/safety/test_planes.py::test_unacknowledged_travel_leaves_a_way_out_to_a_neighbour_that_has_followed_a_plane
 unacknowledged travel is not limited: test/safety/test_shield_rules.py::test_a_robot_that_is_not_heard_travels_less_than_its_distance_from_a_neighbour
 uncertainty does not grow with age: test/safety/test_shield_rules.py::test_uncertainty_covers_the_age_of_a_state_and_the_own_command_timeout[rover]
 uncertainty omits the command timeout: test/safety/test_shield_rules.py::test_uncertainty_covers_the_age_of_a_state_and_the_own_command_timeout[jackal]

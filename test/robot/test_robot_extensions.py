@@ -42,7 +42,7 @@ def test_an_order_home_brings_flight_and_territories_to_the_robot_and_its_claim_
 def test_check_lists_the_rows_of_each_kind_of_robot_in_order(capsys):
     assert main(["check", "consensus", "--verbose"]) == 0
     text = capsys.readouterr().out
-    assert text.count("rules of the shield: WALLS, NEIGHBOURS, ALTITUDE_BAND, CLOSED_AREAS\n") == 1
+    assert text.count("rules of the shield: WALLS, NEIGHBOURS, OWN_PLANES, ALTITUDE_BAND, CLOSED_AREAS\n") == 1
     assert "shaping steps: TRAFFIC, BEHAVIOUR_NOTE, AGREED_SPEED, SPEED_LIMIT," in text
     assert "AIRSPACE" not in text
 

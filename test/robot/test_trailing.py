@@ -1,4 +1,4 @@
-"""Vehicles with inertia or a command timeout: announced stops, tracking error and altitude limits."""
+"""Vehicles with inertia or a command timeout: tracking error and altitude limits."""
 
 from __future__ import annotations
 
@@ -8,42 +8,18 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from swarm_consensus.motion.deadlock.time_slicing import TURN, TimeSlicing
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.messages import TickInput
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.odometry_checks import carried_off
 from swarm_consensus.safety.config import Peer
-from swarm_consensus.safety.limits import Limit
 from swarm_consensus.scenario import Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.sensors import OdometrySensor
 
-RATE, SILENCE = 20, 0.5
-EAST, STILL = (1.0, 0.0, 0.0), (0.0, 0.0, 0.0)
-NEAR = Limit("near", 1)
 Orders = Callable[..., AgentConfig]
-
-
-def free(count: int, active: tuple[Limit, ...] = (NEAR,)) -> np.ndarray:
-    """Return which robots of a fully blocked crowd may try to move at each tick, shape (ticks, count)."""
-    crowd = [TimeSlicing(index, count, RATE, SILENCE) for index in range(count)]
-    found = []
-    for tick in range(round(2 * count * (TURN + SILENCE) * RATE)):
-        found.append([turns.until <= tick for turns in crowd])
-        for turns, may in zip(crowd, found[-1], strict=True):
-            if may:
-                turns.learn(tick, EAST, STILL, active)
-    return np.array(found)
-
-
-@pytest.mark.parametrize("count", [2, 3, 7])
-def test_each_robot_with_a_command_timeout_gets_a_slot_in_which_all_others_stop(count: int) -> None:
-    alone = free(count)[round((TURN + SILENCE) * RATE) + 1 :]
-    for robot in range(count):
-        assert (alone[:, robot] & (alone.sum(axis=1) == 1)).sum() >= TURN * RATE
 
 
 @pytest.mark.parametrize(("tracking", "stands"), [(0.5, True), (1.5, False)])

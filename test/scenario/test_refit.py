@@ -77,6 +77,7 @@ def test_every_world_accepts_large_vehicles(name: str) -> None:
             "search": 2.5,
             "alone": 2.5,
             "crowd": 3.0,
+            "close_formation": 3.0,
             "dead_spot": 3.0,
             "playground": 3.0 if kind == "rover" else 2.5,
         }

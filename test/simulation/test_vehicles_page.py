@@ -39,8 +39,9 @@ def test_the_table_has_the_numbers_of_all_presets() -> None:
     assert {name for name, *_ in rows("## Known vehicles")[1:]} == {*presets(), "rover`, `multirotor"} - {*VEHICLES}
     [(name, bound)] = [(name, each.localisation) for name, each in presets().items() if any(each.localisation)]
     assert f"Only `{name}` has a `localisation_m`, of {written(bound)}" in PAGE
-    [(name, wheeled)] = [(name, each) for name, each in presets().items() if each.track]
-    assert f"Only `{name}` has a wheel limit, of {wheeled.wheel_speed:g} m/s at a track of {wheeled.track:g} m" in PAGE
+    for name, preset in presets().items():
+        limit = f"`{name}` has a wheel limit of {preset.wheel_speed:g} m/s at a track of {preset.track:g} m"
+        assert (limit in PAGE) == bool(preset.track)
     for field, *cells in fields:
         for name, cell in zip(names, cells, strict=True):
             value = getattr(presets()[name], FIELDS.get(field, field))

@@ -65,7 +65,12 @@ def test_a_door_does_not_shut_so_close_behind_a_rectangle_that_its_leaf_may_be_a
         "doors": [{"zone": "door", "opens_s": 0.3}],
         "agreement": {"voters": ["r0"]},
     }
-    assert time_to_arrive(world) < 45.0  # 3.5 m take 18 s at full speed
+    sim, track = Simulation(world), []
+    while not sim.done and sim.step().positions[0, 0] < 1.9:
+        track.append(sim.state.positions[0, 0])
+    behind = np.array([x for x in track if x > 0.5])[:: round(2.0 / sim.period)]
+    assert not sim.done
+    assert np.diff(behind).min() > 0.02  # m in 2 s: it never stands while the door shuts
 
 
 @pytest.mark.parametrize("fault", ["mute_s", "deaf_s"])

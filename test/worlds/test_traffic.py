@@ -80,7 +80,7 @@ def _missed(world: str, seed: int) -> list[tuple[str, str]]:
 @pytest.mark.slow
 def test_robots_deadlock_without_right_of_way(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delitem(systems.SHIPPED, "right_of_way")
-    assert _missed(DOOR, 0)
+    assert _missed(BAY, 0)
 
 
 @pytest.mark.slow

@@ -368,7 +368,7 @@ def test_no_command_swings_a_docked_rectangle_deep_into_the_conveyor():
 def test_a_docked_rectangle_that_another_robot_keeps_from_backing_out_waits_without_swinging():
     world = conveyor_world("nose first", gap=0.05, vehicle=BLIND) | {"duration_s": 10}
     world["control"] |= {"starts": "anywhere"}
-    world["robots"].append({"name": "b", "vehicle": "amr", "position_m": [-1.2, 1.75]})
+    world["robots"].append({"name": "b", "vehicle": "amr", "position_m": [-1.5, 1.5]})
     world["faults"] = [{"robot": "a", "crash_s": 0.1, "restart_s": 1, "position_m": [-0.495, 0], "heading_rad": 0}]
     world |= {"mission": {"behaviour": "external"}, "tasks": []}
     sim, held, swing = Simulation(world), 0.0, 0.0

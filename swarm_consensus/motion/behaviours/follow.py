@@ -11,11 +11,11 @@ import numpy as np
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.chase import Chase, is_near
+from swarm_consensus.motion.behaviours.common.making_way import is_away
 from swarm_consensus.motion.potential import attraction
 
 GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
 NEAR = 0.05  # m, the leader's arrival tolerance
-HOME = 1.0  # m, distance from the goal within which the leader does not ask others to yield
 
 
 @behaviour("follow")
@@ -36,7 +36,7 @@ class Follow:
         offset = situation.goal - situation.position
         distance = math.sqrt(float(offset @ offset))
         pull = attraction(situation.position, situation.towards(situation.goal), situation.goal, GAIN, situation.speed)
-        return PreferredVelocity(pull, arrived=distance <= NEAR, pushing=distance > HOME)
+        return PreferredVelocity(pull, arrived=distance <= NEAR, pushing=is_away(situation, distance))
 
     def _follow(self, situation: Situation) -> PreferredVelocity:
         found = np.flatnonzero(situation.others == self._leader)

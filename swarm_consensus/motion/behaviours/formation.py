@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.chase import Chase
-from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.behaviours.common.making_way import is_away, making_way
 from swarm_consensus.motion.behaviours.common.slots import Places
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.utilities.arrays import Array, length
@@ -21,7 +21,6 @@ GAIN = 1.0  # 1/s, attraction to the goal or slot: full speed beyond about 1 m
 SHAPE = 0.5  # 1/s, gain on the formation error relative to the neighbours
 SHARE = 0.5  # largest fraction of the speed limit spent on keeping the shape, while the slot is visible
 NEAR = 0.05  # m, arrival tolerance
-HOME = 1.0  # m, distance from the slot within which a robot yields instead of asking others to
 CRUISE = 0.8  # the leader's cruise speed, as a fraction of the lowest speed limit
 LATE = 1.0  # s, largest slot error (as travel time) at which the leader starts to slow down
 SLOWEST_AT_S = 2.5  # s, slot error at which the leader reaches its minimum speed
@@ -86,7 +85,7 @@ class Formation:
         distance2 = float(offset @ offset)
         ahead = self._towards(situation, slot, centre, goal)
         pull = attraction(situation.position, ahead, goal, GAIN, situation.speed)
-        if distance2 > HOME**2:
+        if is_away(situation, math.sqrt(distance2)):
             linked = errors[situation.linked[known]]
             if len(linked) and ahead is goal:  # on a detour, the shape term would pull into the wall
                 pull = pull + saturate(SHAPE * linked.mean(axis=0), SHARE * situation.speed)
@@ -183,7 +182,7 @@ class LedFormation:
             return PreferredVelocity(np.zeros_like(position), arrived=True, note=note)
         distance = math.dist(goal.tolist(), position.tolist())
         pull = attraction(position, situation.towards(goal), goal, GAIN, self._pace(situation))
-        return PreferredVelocity(pull, arrived=distance <= NEAR, pushing=distance > HOME, note=note)
+        return PreferredVelocity(pull, arrived=distance <= NEAR, pushing=is_away(situation, distance), note=note)
 
     def _pace(self, situation: Situation) -> float:
         """Return the leader's speed limit, m/s."""
@@ -216,9 +215,10 @@ def _keep(situation: Situation, goal: Array, velocity: Array, note: bytes | None
     """Track a slot that moves at `velocity`."""
     pull = velocity + GAIN * (goal - situation.position)
     off = math.dist(goal.tolist(), situation.position.tolist())
-    if off <= HOME and situation.pushing.any():
+    pushes = is_away(situation, off)
+    if not pushes and situation.pushing.any():
         pull = pull + making_way(situation)
-    return PreferredVelocity(saturate(pull, situation.speed), arrived=off <= NEAR, pushing=off > HOME, note=note)
+    return PreferredVelocity(saturate(pull, situation.speed), arrived=off <= NEAR, pushing=pushes, note=note)
 
 
 def _fitted(velocity: Array, dims: int) -> Array:

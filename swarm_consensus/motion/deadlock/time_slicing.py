@@ -5,11 +5,8 @@ robot that is blocked in this way stops every other second and announces it in a
 announcement relies on it; losing it costs time, never safety.
 
 No agreement is needed. In one time slot a robot stops if a given bit of its index is 0, and in the next if it is 1. Any
-two indices differ in some bit, so each robot of a pair eventually moves while the other is stopped.
-
-Vehicles with a command timeout need the same when they are close together. Each may travel on for that time, so robots
-that start within that distance would never move. They move one at a time in index order, while all that are blocked or
-idle stop. A slot is longer by the timeout, during which an expiring announcement cannot be relied on.
+two indices differ in some bit, so each robot of a pair eventually moves while the other is stopped. A slot is longer by
+the command timeout, during which an expiring announcement cannot be relied on.
 """
 
 from __future__ import annotations
@@ -22,7 +19,6 @@ from swarm_consensus.utilities.arrays import Vector, dot
 
 TURN: Final = 1.0  # s
 HELD: Final = 0.05  # fraction of the preferred speed below which a robot is blocked
-_HOME: Final = 0.05  # m/s, preferred speed below which a robot is idle
 
 
 class TimeSlicing:
@@ -39,34 +35,23 @@ class TimeSlicing:
 
     def reschedule(self, index: int, count: int, silence: float) -> None:
         """Follow a change of the fleet. A stop that has been announced stands."""
-        self._index, self._count, self._digits = index, count, max(1, (count - 1).bit_length())
+        self._index = index
+        self._digits = max(1, (count - 1).bit_length())
         self._turn = max(1, round((TURN + silence) * self._rate))
-        self._silent = silence > 0.0
 
     def stay(self, tick: int) -> None:
         """Announce a stop for another slot. A landed drone does this so that others can come close."""
         self.until = tick + self._turn
-
-    def excuse(self, tick: int) -> None:
-        """Announce no stop for another slot, since no robot is near enough to need one."""
-        self._free = tick
 
     def learn(self, tick: int, asked: Vector, velocity: Vector, active: Sequence[Limit]) -> None:
         """Decide whether the robot stops from the next tick on. Call this only in ticks in which it is not stopped.
 
         `asked` and `velocity` are the input and output of the safety filter, m/s, and `active` its active constraints.
         """
-        kinds = {limit.kind for limit in active}
-        seen = "sight" in kinds
-        speed2, turn = dot(asked, asked), (tick + 1) // self._turn
-        if self._silent and not seen:
-            crowded = speed2 < _HOME * _HOME or "near" in kinds or "link" in kinds
-            blocked = crowded and dot(asked, velocity) <= HELD * speed2
-            stops = turn % self._count != self._index
-        else:
-            blocked = seen and dot(asked, velocity) < HELD * speed2
-            stops = self._index >> (turn // 2 % self._digits) & 1 == turn & 1
-        if not blocked:
+        is_seen = any(limit.kind == "sight" for limit in active)
+        if not (is_seen and dot(asked, velocity) < HELD * dot(asked, asked)):
             self._free = tick
+        turn = (tick + 1) // self._turn
+        stops = self._index >> (turn // 2 % self._digits) & 1 == turn & 1
         if stops and tick - self._free >= self._turn:
             self.until = (turn + 1) * self._turn

@@ -4,12 +4,13 @@ The safety filter alone can leave robots blocking each other for good. Each mech
 velocity, or stops the robot, so none of them affects safety, and none waits for a reply. In the order of a tick:
 
 1. Yield requests: a robot that a link blocks asks the neighbour to follow it. The arbiter sends and answers them.
-2. Time slicing: blocked robots take turns to stop, so that the other one can count on their position.
+2. Time slicing: robots that a line of sight blocks take turns to stop, so that each can count on the other.
 3. The right-hand rule turns the preferred velocity aside while the filter blocks it. For a law that may never report
    its arrival, it does so only within a `SidestepBudget`.
 4. Making way: a robot that stays blocked sets ``pushing`` in its beacon, and robots that have arrived step aside.
 
 In worlds with walls or routes, the system `right_of_way` plans around other robots before any of these apply.
+Elsewhere, `keeping_right` turns a robot aside before it is blocked.
 """
 
 from __future__ import annotations
@@ -23,7 +24,6 @@ from swarm_consensus.motion.deadlock.sidestep_budget import SidestepBudget
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.yield_requests import YieldRequests
-from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.ledger import Ledger
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.utilities.arrays import Vector, dot
@@ -68,11 +68,6 @@ class DeadlockResolver:
         """Stop for another time slice, for a reason other than a deadlock; return the tick at which it ends."""
         self._time_slicing.stay(tick)
         return self.stays_until
-
-    def excuse_if_apart(self, tick: int, constraints: Constraints) -> None:
-        """Keep an idle robot from announcing a stop, unless another robot is near enough to constrain it."""
-        if constraints.blocked is None and all(row.limit.robot is None for row in constraints.rows):
-            self._time_slicing.excuse(tick)
 
     def before_filter(self, velocity: Vector, keeps_course: bool) -> Vector:
         """Return the velocity to filter instead of the preferred one, m/s."""

@@ -115,6 +115,8 @@ class MotionGuidance:
     def request(self, now: TickContext, stop: ActiveStop | None) -> MotionRequest | None:
         """Return this tick's request, or None to stand. A user's behaviour or system that fails stops the robot."""
         self._intents.driver = None
+        self._intents.keeps_lane = False
+        self._intents.passes_closely = False
         self.deadlock.requests.payload = None
         self._detour = None
         self.proposal = None
@@ -143,7 +145,7 @@ class MotionGuidance:
         recovery = body.recovery
         if recovery.returns or recovery.looks:
             return None
-        blocked = self._core.constraints(now.tick).blocked
+        blocked = self._core.constraints().blocked
         if blocked is not None or shield.reserves:
             self.decision.active = () if blocked is None else (blocked,)
             if recovery.active:

@@ -8,6 +8,7 @@ from typing import Final
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
+from swarm_consensus.robot.guidance.keeping_right import kept_right, wide_columns
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.guidance.traffic import TrafficRules
 from swarm_consensus.robot.intents import WITHOUT_MEANWHILE, Intents
@@ -62,6 +63,7 @@ class CoreSteps:
         steps.add(ShapingStep.STANDSTILL, self._stand_if_held)
         if self._body.traits.trails:
             steps.add(ShapingStep.VERTICAL_SPEED, self._keep_vertical_speed)
+        steps.add(ShapingStep.KEEPING_RIGHT, self._keep_right)
         steps.add(ShapingStep.RIGHT_HAND_RULE, self._turn_aside)
         if self._shield.walls.margin is not None:
             steps.add(ShapingStep.WALL_DISTANCE, self._turn_from_walls)
@@ -71,13 +73,11 @@ class CoreSteps:
         steps.add(ShapingStep.DESCENT_ONLY, self._only_descend)
         return steps
 
-    def constraints(self, tick: int) -> Constraints:
+    def constraints(self) -> Constraints:
         """Add those of the systems to the shield's, unless they could keep the robot from giving way."""
         constraints = self._shield.constraints(self._systems.closed())
         if self._intents.urgent is None:
             self._systems.add_constraints(constraints)
-        if self._systems.take_commands or self._intents.starts_at_once:
-            self._deadlock.excuse_if_apart(tick, constraints)
         return constraints
 
     def _add_note(self, proposal: MotionProposal) -> None:
@@ -107,7 +107,7 @@ class CoreSteps:
         if command is None or self._body.strayed or shield.reserves:
             return
         tick = proposal.now.tick
-        constraints = self.constraints(tick)
+        constraints = self.constraints()
         stop: Limit | None = _STAYS if shield.stays else constraints.blocked
         if stop is not None and self._body.traits.flies:
             return
@@ -138,7 +138,7 @@ class CoreSteps:
         if self._shield.stays:
             decision.active = now.active or decision.active
             proposal.settle(None)
-        elif (blocked := self.constraints(now.tick).blocked) is not None:
+        elif (blocked := self.constraints().blocked) is not None:
             decision.is_moving = False
             decision.active = (blocked,)
             self._deadlock.after_fixed_course(now.tick, decision.desired, STILL, decision.active)
@@ -155,12 +155,28 @@ class CoreSteps:
         if not proposal.preferred.keeps_course:
             proposal.velocity = within_vertical_limits(proposal.velocity)
 
+    def _keep_right(self, proposal: MotionProposal) -> None:
+        """Without a goal, or under right of way, a robot may near another on purpose. It avoids only wide columns."""
+        preferred, now = proposal.preferred, proposal.now
+        if not preferred.pushing or preferred.keeps_course or self._intents.urgent is not None:
+            return
+        goal = proposal.situation.goal if preferred.guided and not self._intents.plans_traffic else None
+        if goal is not None:
+            x, y, _ = spatial(goal)
+            way = norm(x - now.here.numbers[0], y - now.here.numbers[1], 0.0)
+            proposal.velocity = kept_right(now.neighbours, now.neighbours.census.running, proposal.velocity, way)
+        elif now.neighbours.uncertain:
+            proposal.velocity = kept_right(now.neighbours, wide_columns(now.neighbours), proposal.velocity, math.inf)
+
     def _turn_aside(self, proposal: MotionProposal) -> None:
         proposal.unturned = proposal.velocity
         proposal.velocity = self._deadlock.before_filter(proposal.velocity, proposal.preferred.keeps_course)
 
     def _turn_from_walls(self, proposal: MotionProposal) -> None:
-        proposal.velocity = self._shield.walls.steered(proposal.velocity)
+        if self._intents.passes_closely:
+            self._shield.pass_closely()
+        if not self._intents.keeps_lane:
+            proposal.velocity = self._shield.walls.steered(proposal.velocity)
 
     def _follow_strayed(self, proposal: MotionProposal) -> None:
         if self._body.strayed:

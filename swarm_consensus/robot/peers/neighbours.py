@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any, Final
 
 import numpy as np
@@ -300,13 +301,15 @@ class Neighbours(PeerTable):
         return np.array([self._frames[robot].pushing for robot in self.census.running], dtype=bool)
 
     def repulsion(self, width: float, speed: float, flies: bool) -> Vector:
-        """Return their repulsion on this robot (`Repulsion`), m/s."""
+        """Return their repulsion on this robot (`Repulsion`), m/s. Drones that keep their columns repel sideways."""
         found, here, places, apart = Repulsion(width, speed), self.here, self.places, self.margins.apart
         for robot in self.census.running:
             distance, separation = places.distance[robot], apart[robot]
-            if distance < separation + width:
-                z = here.z - places.z[robot] if flies else 0.0
-                found.add(here.x - places.x[robot], here.y - places.y[robot], z, distance, separation)
+            x, y = here.x - places.x[robot], here.y - places.y[robot]
+            if places.lands[robot] and not self._config.stacked:
+                found.add(x, y, 0.0, math.sqrt(x * x + y * y), separation)
+            elif distance < separation + width:
+                found.add(x, y, here.z - places.z[robot] if flies else 0.0, distance, separation)
         return found.velocity
 
 

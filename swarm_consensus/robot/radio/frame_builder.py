@@ -57,6 +57,7 @@ class OwnNotes:
     def __init__(self, required: tuple[Raw, ...], spare: tuple[Raw, ...] = ()) -> None:
         self.required = required  # these always fit
         self.urgent: tuple[Raw, ...] = ()  # sent before all that may wait, if they fit
+        self.planes: tuple[Raw, ...] = ()  # sent after the messages of the behaviour and the systems, if they fit
         self.spare = spare  # sent only if they displace nothing
 
 
@@ -78,6 +79,7 @@ def build(
     for messages in parts.say(_OFFERED, frame.left, later_first=not odd):
         frame.offer(messages)
     frame.offer(neighbours.wants(beacon.sequence))
+    frame.offer(own.planes)
     sightings = neighbours.state_relay.messages()
     links = neighbours.link_state.longest + _size(sightings)
     for messages in parts.say(_TASK, frame.left - links):

@@ -27,6 +27,7 @@ from swarm_consensus.robot.radio.world_check import WorldCheck
 from swarm_consensus.robot.tick_context import TickDecision
 from swarm_consensus.robot.tracking.body import Body
 from swarm_consensus.safety.error_bounds import TOPIC as BOUNDS
+from swarm_consensus.safety.plane_notes import planes_note
 from swarm_consensus.safety.reasons import Hold, Reason
 from swarm_consensus.safety.shield import Shield
 
@@ -189,6 +190,7 @@ class Transceiver:
         if neighbours.margins.bounds.reports:
             own = (*own, *neighbours.margins.bounds.note((self._own,)))
         notes = OwnNotes(own, self.world.spare(tick))
+        notes.planes = planes_note(shield.planes.newest, (x, y, z), tick + 1)
         for listener in self.listeners:
             listener.say(notes)
         frame = build(beacon, notes, note(topic, decision.note), neighbours, self._components, self._room)

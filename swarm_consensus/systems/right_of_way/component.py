@@ -31,6 +31,7 @@ from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
+from swarm_consensus.systems.right_of_way.passing import Lane, lane_for
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
 from swarm_consensus.systems.right_of_way.radio_coverage import RadioCoverage
 from swarm_consensus.systems.right_of_way.ranking import MOVED, TARGET_RADIUS, RankedTrip
@@ -60,6 +61,7 @@ class RightOfWay(SystemComponent):
         config = robot.config
         me = config.roster[config.index]
         self._robot = robot
+        robot.intents.plans_traffic = True
         self._index: int = config.index
         self._rate: int = config.rate
         self._every: int = max(1, round(EVERY * config.rate))
@@ -91,6 +93,7 @@ class RightOfWay(SystemComponent):
         self._tried = 0.0  # s, since when it has had its present priority
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
         self._level: float | None = None  # m, altitude at which a multirotor passes others
+        self._lane: Lane | None = None  # in which a rover passes others
         self._keeps_course = False
         self._is_wedged = False  # its course to a waypoint is free by the plans, but the safety filter disagrees
         self._limits: set[Limit] = set()  # the constraints that were active since the last decision
@@ -117,6 +120,7 @@ class RightOfWay(SystemComponent):
                 self._planner.clear()  # the behaviour steers meanwhile; the roadmap and the distances are kept
                 self._decision = None
                 self._level = None
+                self._lane = None
                 self._keeps_course = False
                 self._message = ()
             if self._decision is None:
@@ -127,8 +131,9 @@ class RightOfWay(SystemComponent):
 
     def _resume(self, decision: Work[MotionPlan | None], context: TickContext) -> None:
         """Continue a decision. Until it ends, the robot keeps its course and repeats its last message."""
-        level, keeps_course = self._level, self._keeps_course
+        level, lane, keeps_course = self._level, self._lane, self._keeps_course
         self._level = None
+        self._lane = None
         self._keeps_course = False
         try:
             next(decision)
@@ -136,6 +141,7 @@ class RightOfWay(SystemComponent):
             plan, course, (x, y, _) = ended.value, self._planner.course, context.here.numbers
         else:
             self._level = level
+            self._lane = lane
             self._keeps_course = keeps_course
             return
         if course is not None and context.tick > self._began:
@@ -178,7 +184,10 @@ class RightOfWay(SystemComponent):
             return replace(preferred, velocity=velocity, arrived=False, keeps_course=True)
         u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), self._lead)
         self._robot.intents.detour = self._course_ahead
-        if self._is_rectangle and planner.course and not self._is_wedged:
+        if self._lane is not None:
+            self._robot.intents.keeps_lane = True
+            self._robot.intents.passes_closely = self._lane.is_close
+        elif self._is_rectangle and planner.course and not self._is_wedged:
             later = _departure(planner.course, self._tick / self._rate, float(here[0]), float(here[1]), self._slowness)
             u, v = (u, v) if later is None else turning_to(situation, later[0], later[1])
         waits = math.hypot(u, v) < SLOW or u * float(velocity[0]) + v * float(velocity[1]) < 0.0
@@ -356,6 +365,10 @@ class RightOfWay(SystemComponent):
         self._plan_end = math.inf, math.inf
         self._speed = speed
         displaces = target.stay is not None or target.kind is TargetKind.DOCK
+        if len(situation.position) == 2 and context.neighbours.is_leased and stalled < STALLED:
+            passing = yield from self._pass_in_lane(trip, direct, others, displaces)
+            if passing is not None:
+                return passing
         plan = yield from planner.plan(trip, direct, speed, others, displaces=displaces)
         may_climb = len(situation.position) == 3 and target.kind is not TargetKind.STEERED
         if may_climb and planner.course is not None and not _is_shared(trip, others):
@@ -363,6 +376,24 @@ class RightOfWay(SystemComponent):
         if self._level is not None:
             planner.clear()
             return MotionPlan(trip.rank, direct[:2], False, trip.target)
+        return plan
+
+    def _pass_in_lane(
+        self, trip: RankedTrip, direct: Trajectory, others: list[Other], displaces: bool
+    ) -> Work[MotionPlan | None]:
+        """Return the plan of a rover that keeps right of oncoming ones; None if it cannot, or another is near."""
+        planner = self._planner
+        lane = yield from planner.known.budget.paced(lane_for(direct, self._speed, others, planner))
+        if lane is None:
+            return None
+        rest = [other for other in others if other not in lane.oncoming]
+        plan = yield from planner.plan(trip, lane.trajectory, self._speed, rest, displaces=displaces)
+        if planner.course is not None:
+            planner.forget()
+            return None
+        if lane.has_begun:
+            planner.course = plan.trajectory
+            self._lane = lane
         return plan
 
     def _is_new(self, target: TrafficTarget, end: tuple[float, float]) -> bool:
@@ -417,7 +448,9 @@ class RightOfWay(SystemComponent):
             margin = self._margins[robot] + swing
             if stands:  # a robot that is near already need not make room for one that only leaves
                 margin = min(margin, max(math.hypot(x - here[0], y - here[1]) - apart - MARGIN, MARGIN))
-            found.append(Other(robot, x, y, apart, margin, plans.get(robot), math.hypot(u, v) < SLOW))
+            other = Other(robot, x, y, apart, margin, plans.get(robot), math.hypot(u, v) < SLOW)
+            other.closest = neighbours.margins.closest[robot] + neighbours.margins.wide[robot]
+            found.append(other)
         for disc in self._robot.components.closed():
             found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))
         return found

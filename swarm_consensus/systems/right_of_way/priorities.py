@@ -51,7 +51,10 @@ _REMAPPED: Final = 5.0  # s after which the roadmap follows a change of the sens
 
 
 class Other:
-    """Another robot at (x, y), from which this one must keep `apart`, m, and `margin` more while it moves."""
+    """Another robot at (x, y), from which this one must keep `apart`, m, and `margin` more while it moves.
+
+    Two rovers that pass each other slowly need only `closest`, m.
+    """
 
     def __init__(
         self, robot: int, x: float, y: float, apart: float, margin: float, plan: MotionPlan | None, stands: bool
@@ -63,6 +66,7 @@ class Other:
         self.margin = margin
         self.plan = plan
         self.stands = stands
+        self.closest = apart
 
     @staticmethod
     def fixed(robot: int, x: float, y: float, apart: float) -> Other:
@@ -134,6 +138,10 @@ class PrioritisedPlanner:
         if math.hypot(target[0] - x, target[1] - y) < TARGET_RADIUS:
             return timed([[x, y], [target[0], target[1]]], now, speed, math.inf)
         return timed(self.paths.way(np.array((x, y)), np.array(target)).tolist(), now, speed, math.inf)
+
+    def is_clear(self, path: list[list[float]]) -> bool:
+        """Return whether a path avoids the sensed obstacles."""
+        return self._sensed is None or bool(self._sensed.is_clear(np.array(path), _CLEAR))
 
     def slowed(self, trajectory: Trajectory, speed: float) -> Trajectory:
         """Add the delays in slow zones to a trajectory at a `speed`, m/s."""

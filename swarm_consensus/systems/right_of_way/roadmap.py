@@ -94,11 +94,11 @@ class RoadmapTiles:
         """Return whether the free space is `width` wide anywhere within about that distance of a position; all in m."""
         column, row = round(x / width), round(y / width)
         if (column, row, width) not in self._room:
-            near = self._within(shapely.box(*[width * k for k in (column - 2, row - 2, column + 2, row + 2)]))
+            near = self.within(shapely.box(*[width * k for k in (column - 2, row - 2, column + 2, row + 2)]))
             self._room[column, row, width] = not near.buffer(-0.5 * width, quad_segs=2).is_empty
         return self._room[column, row, width]
 
-    def _within(self, box: shapely.Polygon) -> shapely.Geometry:
+    def within(self, box: shapely.Polygon) -> shapely.Geometry:
         """Return the free space in a box. An exact intersection with a whole map would take several ticks."""
         free = self.free
         if self._rings is not None:
@@ -118,7 +118,7 @@ class RoadmapTiles:
         around = shapely.box(*[cell * k for k in (column - _RIM, row - _RIM, column + TILE + _RIM, row + TILE + _RIM)])
         corners = np.indices((TILE, TILE)).reshape(2, -1).T + np.array([column, row])
         centres = cell * (corners + 0.5)
-        free = self._within(around)
+        free = self.within(around)
         if free.area > around.area - _TOUCH * _TOUCH * 1e3:  # no wall is near, so no edge needs the parts
             for vertices, (x, y) in zip(tile.cells, centres.tolist(), strict=True):
                 vertices.append(Vertex(x, y, around))

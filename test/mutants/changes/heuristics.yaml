@@ -25,10 +25,10 @@ linked robots pass a wall on both sides:
   old: 'if followed is None or followed not in neighbours.links.maintained:'
   new: 'if True:'
   origin: docs/specification/design.md
-drones do not keep right:
-  file: flight/airspace.py
-  old: turn = max(turn, bearing + tangent)
-  new: turn = 0.0
+robots do not keep right:
+  file: robot/guidance/keeping_right.py
+  old: best, least = (east, north, z), cost
+  new: least = cost
   origin: docs/specification/design.md
 stacked drones keep their altitude:
   file: flight/airspace.py
@@ -114,3 +114,8 @@ a robot drives by itself the path that its controller has aborted:
   old: is_refused = self._failure is not None and self._failure.goal.action is ControllerAction.FOLLOW
   new: is_refused = False
   origin: docs/specification/nav2.md
+rovers take no lanes:
+  file: systems/right_of_way/passing.py
+  old: 'if not meetings:'
+  new: 'if True:'
+  origin: docs/specification/design.md

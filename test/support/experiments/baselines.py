@@ -18,6 +18,7 @@ import numpy as np
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.shaping import ShapingStep
 from swarm_consensus.run.rl.episode import NoShield
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Closed, Limit
@@ -80,8 +81,12 @@ def tense(config: AgentConfig) -> Agent:
 
 
 def deaf(config: AgentConfig) -> Agent:
-    """Return a robot without a safety filter."""
-    return Agent(config, shield=NoShield)
+    """Return a robot without a safety filter, which does not avoid others in good time either."""
+    agent = Agent(config, shield=NoShield)
+    steps = agent.parts.guidance.steps
+    row = steps.rows.index(ShapingStep.KEEPING_RIGHT)
+    del steps.rows[row], steps.entries[row]
+    return agent
 
 
 def sudden(config: AgentConfig) -> Agent:

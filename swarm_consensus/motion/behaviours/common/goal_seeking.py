@@ -5,13 +5,12 @@ from __future__ import annotations
 import math
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.behaviours.common.making_way import is_away, making_way
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.utilities.arrays import Array
 
 GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
 NEAR = 0.05  # m, arrival tolerance
-HOME = 1.0  # m, distance from the goal within which a robot yields instead of asking others to
 
 
 def go_to(situation: Situation, goal: Array) -> PreferredVelocity:
@@ -23,7 +22,7 @@ def go_to(situation: Situation, goal: Array) -> PreferredVelocity:
     """
     distance = math.dist(goal.tolist(), situation.position.tolist())
     pull = attraction(situation.position, situation.towards(goal), goal, GAIN, situation.speed)
-    if distance > HOME:
+    if is_away(situation, distance):
         return PreferredVelocity(velocity=pull, arrived=False, pushing=True)
     if situation.pushing.any():
         pull = saturate(pull + making_way(situation), situation.speed)

@@ -94,7 +94,7 @@ def draw_crossing(rng: Random) -> Crossing:
         "name": "contacts",
         "bounds_m": rectangle(0.0, 0.0, radius + 1.5 * unit, radius + 1.5 * unit)[::2],
         "altitude_m": [1.0, 11.0],
-        "vehicles": {f"my_{each}": _vehicle(each, error) for each in vehicles},
+        "vehicles": {f"my_{each}": vehicle_like(each, error) for each in vehicles},
         "robots": robots,
         "radio": {"range_m": round(6.0 * radius + 20.0), "loss": rng.choice([0.0, 0.05, 0.3])},
         "control": {"rate_hz": RATE, "margin_m": 0.3, "land_after_s": 6} | rng.choice(_TIMEOUTS),
@@ -138,7 +138,7 @@ def _polar(radius: float, angle: float) -> list[float]:
     return [round(radius * math.cos(angle), 2), round(radius * math.sin(angle), 2)]
 
 
-def _vehicle(preset: str, error: float) -> dict[str, Any]:
+def vehicle_like(preset: str, error: float) -> dict[str, Any]:
     model = presets()[preset]
     fastest = round(0.59 * model.tracking * RATE, 2)  # a setpoint moves at most 0.6 tracking_m per tick
     bounds = {"localisation_m": [error, 0.7 if model.dims == 3 else 0.0]} if error else {}

@@ -13,7 +13,7 @@ from typing import Any
 import numpy as np
 
 from campaign.cases import Case
-from campaign.contacts import hall_faults, slow_faults
+from campaign.contacts import close_quarters, hall_faults, slow_faults
 from campaign.contacts.crossings import Crossing, draw_crossing
 from campaign.contacts.faults import FAULTS, Encounter, Fault, halt, last_change
 from campaign.contacts.halls import PLACED_S, draw_hall
@@ -39,12 +39,18 @@ _NEEDS_A_PERSON = {Reason.NO_CLEARANCE, Reason.MISPLACED, Reason.DISARMED}
 
 
 def is_in_hall(seed: int) -> bool:
-    """Half of the seeds are in a building, and the others in the open."""
+    """Half of the seeds are in a building, a quarter at close quarters, and the others in the open."""
     return seed // PER_CROSSING % 4 >= 2
+
+
+def is_at_close_quarters(seed: int) -> bool:
+    return seed // PER_CROSSING % 4 == 1
 
 
 def _faults_of(seed: int) -> tuple[Fault, ...]:
     """In a building, every second seed makes a rover creep."""
+    if is_at_close_quarters(seed):
+        return close_quarters.FAULTS
     if not is_in_hall(seed):
         return FAULTS
     return slow_faults.FAULTS if seed % 2 else hall_faults.FAULTS
@@ -78,6 +84,7 @@ def aimed_case(seed: int, physics: str = "kinematic") -> Case:
 def _probed_crossing(seed: int, physics: str) -> tuple[Crossing, list[Encounter]]:
     rng = Random(f"{seed} crossing")
     draw, duration = (draw_hall, _HALL_PROBE_S) if is_in_hall(seed) else (draw_crossing, _PROBE_S)
+    draw = close_quarters.draw_close_quarters if is_at_close_quarters(seed) else draw
     for _ in range(_ATTEMPTS):
         crossing = draw(rng)
         try:

@@ -1,10 +1,11 @@
-"""The README's first picture: the world `consensus`, seed 0, in PyBullet. Writes docs/images/consensus.webp.
+"""The README's pictures of swarms, each with seed 0 in PyBullet. Writes docs/images/WORLD.webp.
 
-The frames are drawn like those of ``swarm run consensus --video``.
+``python bench/figures/swarm_animations.py [WORLD...]``. The frames are drawn like those of ``swarm run WORLD --video``.
 """
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import numpy as np
@@ -22,10 +23,13 @@ from swarm_consensus.simulation.physics.scenery import Scenery
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.utilities.arrays import Array
 
-TARGET = Path(__file__).resolve().parents[2] / "docs" / "images" / "consensus.webp"
+FOLDER = Path(__file__).resolve().parents[2] / "docs" / "images"
 SIZE = (900, 400)  # pixels
-# Simulated s of the frames: slowly while the barrier pulls the stretched links in, then up to the goal.
-TIMES = np.concatenate((np.arange(0.0, 4.0, 0.2), np.arange(4.0, 8.0, 0.4), np.arange(8.0, 33.0, 0.7)))
+TIMES = {  # simulated s of the frames, by world
+    # slowly while the barrier pulls the stretched links in, then up to the goal
+    "consensus": np.concatenate((np.arange(0.0, 4.0, 0.2), np.arange(4.0, 8.0, 0.4), np.arange(8.0, 33.0, 0.7))),
+    "table_top": np.arange(0.0, 42.0, 0.7),
+}
 FRAME_S = 0.11  # s for which each frame is shown
 
 
@@ -35,7 +39,7 @@ class Frames:
     def __init__(self, engine: Engine) -> None:
         scenario, robots = engine.scenario, engine.robots
         self.pictures: list[Image.Image] = []
-        self._ticks = set(np.round(TIMES * scenario.control.rate_hz).tolist())
+        self._ticks = set(np.round(TIMES[scenario.name] * scenario.control.rate_hz).tolist())
         self._view = SwarmView(scenario, Scenery(scenario, robots), [robot.name for robot in robots], SIZE)
 
     def observe(self, path: Array) -> None:
@@ -47,9 +51,9 @@ class Frames:
             self.pictures.append(self._view.picture(record.time, record.truth, record.alive))
 
 
-def main() -> None:
-    """Run the world and write the animation, if every expectation holds."""
-    options = sc.Options("consensus", physics="pybullet")
+def animate(world: str) -> None:
+    """Run a world and write the animation, if every expectation holds."""
+    options = sc.Options(world, physics="pybullet")
     scenario = resolve(options)
     engine = make_engine(options, scenario)
     monitor, frames = Monitor(scenario, engine.robots, engine.world.substeps), Frames(engine)
@@ -58,7 +62,13 @@ def main() -> None:
     engine.world.close()
     if not (verdict := judge(monitor, engine.world.contacts, options.seed, {})):
         raise SystemExit(str(verdict))
-    save_animation(TARGET, frames.pictures, FRAME_S)
+    save_animation(FOLDER / f"{world}.webp", frames.pictures, FRAME_S)
+
+
+def main() -> None:
+    """Write the pictures of the worlds that are named, or all."""
+    for world in sys.argv[1:] or TIMES:
+        animate(world)
 
 
 if __name__ == "__main__":
