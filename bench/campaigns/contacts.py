@@ -4,7 +4,7 @@
 
 - In a quarter of them, 3 to 5 robots cross at close range in the open: rovers, drones with simulated autopilots at
   different altitudes, and position errors of up to 2.5 m.
-- In a quarter, up to 6 robots start in a dense grid, or rovers pass abreast in a narrow aisle.
+- In a quarter, up to 6 robots start in a dense grid, or rovers are abreast in a narrow aisle or at two stations.
 - In the others, 2 or 3 rectangles and discs of different heights share a narrow door and a station. They also draw
   speed zones, automatic doors, dead spots and people.
 

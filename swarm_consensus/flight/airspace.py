@@ -61,6 +61,8 @@ class Airspace:
         apart, rho = neighbours.margins.contact[robot], neighbours.places.rho[robot]
         ground = ground_at(self._config.terrain, neighbours.places.x[robot], neighbours.places.y[robot])
         airborne = neighbours.places.z[robot] - ground > self._config.roster[robot].height + _AIRBORNE
+        if robot in neighbours.margins.beyond_border:
+            return 0.0
         if not neighbours.descends(robot):
             return 0.0 if robot in neighbours.lost else apart - neighbours.margins.saved(robot) - _NOISE
         if robot in neighbours.lost:  # it kept its distance until it stopped, so it endangers only lower robots

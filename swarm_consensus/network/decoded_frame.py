@@ -29,6 +29,7 @@ from swarm_consensus.network.frame import (
 
 DIGEST: Final = "territories"  # the topic of the digest of the sender's territories, if it knows any
 PLANES: Final = "~planes"
+BORDER: Final = "~border"
 # the topics of notes that only the robot itself may send
 RESERVED: Final = frozenset(
     {
@@ -47,6 +48,7 @@ RESERVED: Final = frozenset(
         "~area",
         "~pairing",
         PLANES,
+        BORDER,
     }
 )
 WANTS: Final = "wants"

@@ -167,6 +167,8 @@ class Intents:
         Why the robot makes room for another one, which overrides the mission's reasons to wait; or None.
     errand
         Why it returns or lands, for the status; or None.
+    lane_border
+        In this tick, a rectangle wants to keep its body behind a line: a place on it, m, and the way across; or None.
     plans_traffic
         Right of way plans the robot's way past the others.
     keeps_lane, passes_closely
@@ -184,6 +186,7 @@ class Intents:
         self.detour: Callable[[], Array] | None = None
         self.urgent: Hold | None = None
         self.errand: Hold | None = None
+        self.lane_border: tuple[complex, complex] | None = None
         self.plans_traffic = False
         self.keeps_lane = False
         self.passes_closely = False

@@ -10,8 +10,11 @@ from swarm_consensus.robot.parts import Parts
 from swarm_consensus.robot.shaping import MotionProposal, ShapingStep
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.tracking import Correction
+from swarm_consensus.rovers.border_notes import BorderListener
 from swarm_consensus.rovers.docking import leaving
 from swarm_consensus.rovers.passage_pilot import PassagePilot
+from swarm_consensus.rovers.station_border import station_border
+from swarm_consensus.safety.rules.rovers.border_rule import BorderRule, LaneBorder
 from swarm_consensus.safety.rules.rovers.rule import RoverRule
 from swarm_consensus.utilities.arrays import spatial
 
@@ -29,12 +32,27 @@ class RoverExtension(Extension):
         if self._pilot is not None:
             robot.guidance.steps.add(ShapingStep.NARROW_PASSAGE, self._pilot_passage)
         robot.tracking.corrections.add(Correction.SWEPT_BODY, self._anticipate_gate)
+        self._border = robot.rules.find(BorderRule)
+        if self._border is not None:
+            robot.radio.listeners.append(BorderListener(self._border))
 
     def sense(self, now: TickContext) -> None:
         """The shield has read the requests of the last tick. Those of this tick are made anew."""
         now.corridor = self._corridor.active
         self._corridor.requested = None
         self._body.requested = False
+
+    def begin(self) -> None:
+        """Ask for the lane border that the last tick's motion wanted, in an aisle or at a station."""
+        robot, rule = self._robot, self._border
+        if rule is None:
+            return
+        corridor = self._corridor.active or self._corridor.requested
+        if robot.intents.lane_border is not None:
+            rule.requested = LaneBorder.through(*robot.intents.lane_border)
+        elif corridor is not None:
+            clearance = self._body.shape.side_clearance
+            rule.requested = station_border(corridor, robot.config.corridors, robot.neighbours, clearance)
 
     def _enter_or_leave_corridor(self, proposal: MotionProposal) -> None:
         """Request the corridor of a source's command. A rover that wants to go anywhere else first leaves."""

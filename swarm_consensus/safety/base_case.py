@@ -107,6 +107,8 @@ class BaseCase:
         a territory, the border protects it. Robots that their scanners keep apart have their own base case (`Pairing`).
         """
         peers, places, peer = self._peers, self._peers.places, self._config.roster[robot]
+        if robot in peers.margins.beyond_border:
+            return False
         ground = ground_at(self._config.terrain, places.x[robot], places.y[robot])
         is_up = peer.flies and min(places.z[robot], places.w[robot]) > ground + peer.height + LIFT
         is_protected = peers.is_confined or not peers.is_leased

@@ -34,6 +34,8 @@ class Margins:
         The least that `contact` can become, when two rovers pass closely.
     relief, offered_relief
         The part of its tracking error bound that this rover does not need in this tick, and what it announces of that.
+    has_border, beyond_border
+        Whether a lane border binds this rover's body, and the rovers that certainly keep to its other side.
     max_length, sight
         R, the maximum length of a maintained link, and c, its clearance from walls that block the radio.
     """
@@ -47,6 +49,8 @@ class Margins:
         self.planes = HeardPlanes(ROWS)
         self.contact: vec[float] = vec[float]([0.0] * ROWS)
         self.closest: vec[float] = vec[float]([0.0] * ROWS)
+        self.has_border = False
+        self.beyond_border: list[int] = []
         self.relief = 0.0
         self.offered_relief = 0.0
         self.wide: vec[float] = vec[float]([0.0] * ROWS)

@@ -16,12 +16,14 @@ from swarm_consensus.safety.links import keep_linked
 from swarm_consensus.safety.lookahead import Lookahead
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.planes import Plane
-from swarm_consensus.safety.rule import Measurement, Rule, RuleRow
+from swarm_consensus.safety.rule import Rule, RuleRow
 from swarm_consensus.safety.separation import keep_apart
 from swarm_consensus.utilities.arrays import Vector
 
 NEAR: Final = [Limit("near", robot) for robot in range(ROBOTS)]  # labels of the constraints, by robot index
 _LINK: Final = [Limit("link", robot) for robot in range(ROBOTS)]
+_NO_PLANES: Final[list[Plane]] = []
+_EPSILON: Final = 1e-9  # m, avoids division by zero
 
 
 class NeighbourRule(Rule):
@@ -33,12 +35,12 @@ class NeighbourRule(Rule):
         self._lookahead = Lookahead(config)
         self._rate: float = config.rate
         self._command_ticks: i64 = 1 + math.ceil(config.roster[config.index].silence * config.rate)
-        self._command_end: i64 = 0  # tick by which this tick's command has ended, even if the node fails
+        self.command_end: i64 = 0  # tick by which this tick's command has ended, even if the node fails
         self._velocity_x = 0.0  # m/s, of the setpoint in the last tick
         self._velocity_y = 0.0
 
-    def observe(self, vehicle: Measurement) -> None:
-        self._command_end = vehicle.tick + self._command_ticks
+    def prepare(self, tick: int) -> None:
+        self.command_end = tick + self._command_ticks
 
     def note_step(self, setpoint: Vector, tail: Vector | None) -> None:
         self._velocity_x = self._rate * (setpoint[0] - self._peers.here.x)
@@ -58,12 +60,34 @@ class NeighbourRule(Rule):
             rho = places.rho[robot]
             slack = places.gap[robot] - rho - apart[robot]
             is_near = slack < horizon
-            if peers.is_uncertain[robot] or (is_near and places.lands[robot]):
+            if peers.margins.has_border and robot in peers.margins.beyond_border:
+                pass  # the gate keeps each body on its side
+            elif peers.is_uncertain[robot] or (is_near and places.lands[robot]):
                 self._keep_outside_cylinder(into, robot)
             elif is_near and not self._keep_beyond_plane(into, robot, slack):
                 keep_apart(into, places.span(robot), apart[robot], rho, gain, NEAR[robot])
             if peers.links.holds[robot] and max_length[robot] - places.far[robot] - rho < horizon + step:
                 keep_linked(into, places.span(robot), max_length[robot], rho, step, gain, _LINK[robot])
+
+    def is_separated(self, robot: int) -> bool:
+        """Return whether a robot is certainly as far away as the separation requires, by its state or by a plane."""
+        places, margins, here = self._peers.places, self._peers.margins, self._peers.here
+        if places.gap[robot] - places.rho[robot] >= margins.apart[robot] + margins.high[robot]:
+            return True
+        return any(plane.hindmost(here) >= self._nearest(plane, robot) for plane in self._planes_of(robot))
+
+    def _planes_of(self, robot: int) -> list[Plane]:
+        """Return the planes that bind a robot until this tick's command has ended."""
+        peers, planes = self._peers, self._peers.margins.planes
+        is_bound = planes.binds(robot, self.command_end, peers.places.ticks[robot]) and peers.keeps_planes(robot)
+        return planes.of(robot) if is_bound else _NO_PLANES
+
+    def _nearest(self, plane: Plane, robot: int) -> float:
+        """Return the least n.x that this robot's segment may have beyond another's plane, m."""
+        places, margins = self._peers.places, self._peers.margins
+        # a placement may have put it beyond its plane, from where it moves no further
+        offset = max(plane.offset, plane.foremost(places.span(robot).other) + places.rounding[robot])
+        return offset + margins.apart[robot] - margins.saved(robot)
 
     def _keep_outside_cylinder(self, into: Constraints, robot: int) -> None:
         """Keep apart from a robot that has position errors, or that may descend without notice."""
@@ -85,23 +109,20 @@ class NeighbourRule(Rule):
         Any certificate is safe, so the one that hinders the present velocity least is taken. `usual_slack` is that of
         the certificate by the uncertainty radius, m; negative if there is none.
         """
-        peers, planes = self._peers, self._peers.margins.planes
-        if not planes.binds(robot, self._command_end, peers.places.ticks[robot]) or not peers.keeps_planes(robot):
+        planes = self._planes_of(robot)
+        if not planes:
             return False
-        here, other = peers.here, peers.places.span(robot).other
-        gain, rounding = self._lookahead.gain, peers.places.rounding[robot]
-        apart = peers.margins.apart[robot] - peers.margins.saved(robot)
+        places, here, gain = self._peers.places, self._peers.here, self._lookahead.gain
         best: Plane | None = None
         best_bound = 0.0  # m/s
         most_spare = -math.inf  # m/s, by which the bound exceeds the present speed towards the robot
         if usual_slack >= 0.0:
-            towards = self._velocity_x * (other.x - here.x) + self._velocity_y * (other.y - here.y)
-            most_spare = gain * usual_slack - towards / max(peers.places.distance[robot], apart)
-        for plane in planes.of(robot):
-            # a placement may have put it beyond its plane, from where it moves no further
-            border = max(plane.offset, plane.foremost(other) + rounding) + apart
-            if plane.hindmost(here) >= border:
-                bound = gain * (plane.x * here.x + plane.y * here.y - border)
+            towards = self._velocity_x * (places.x[robot] - here.x) + self._velocity_y * (places.y[robot] - here.y)
+            most_spare = gain * usual_slack - towards / max(places.distance[robot], _EPSILON)
+        for plane in planes:
+            nearest = self._nearest(plane, robot)
+            if plane.hindmost(here) >= nearest:
+                bound = gain * (plane.x * here.x + plane.y * here.y - nearest)
                 spare = bound + plane.x * self._velocity_x + plane.y * self._velocity_y
                 if spare > most_spare:
                     best, best_bound, most_spare = plane, bound, spare

@@ -412,6 +412,8 @@ class PeerTable:
         places = self.places
         if not self.is_stationary(robot) or robot in self.silent.departed:
             return
+        if self.margins.has_border:
+            return  # rovers come nearer across a lane border than that limit allows for
         if self._config.is_computer:
             return  # robots limit their travel only towards a body
         if 0 <= places.ticks[robot] < self.lease.last[robot]:

@@ -19,6 +19,8 @@ class PlaneRule(Rule):
 
     Attributes
     ----------
+    forgotten_until
+        The tick until which others may rely on what the robot has announced before its start.
     newest
         The planes of the last announcement, which frames repeat until the next one.
     last_tick, relief_until
@@ -39,7 +41,7 @@ class PlaneRule(Rule):
         self._binding: list[tuple[Plane, int]] = []  # oldest first, each with the robot for which it was chosen
         self._tick: i64 = 0
         self._due: i64 = 0  # tick of the next announcement
-        self._forgotten_until: i64 = 0  # tick
+        self.forgotten_until: i64 = 0  # tick
         self.newest: list[Plane] = []
         self.last_tick: i64 = 0
         self.relief_until: i64 = 0
@@ -51,8 +53,8 @@ class PlaneRule(Rule):
             self.lifetime = _lifetime(self._config)
         boot = self._peers.liveness.boot
         if boot > 0:  # it may have announced planes before this start
-            self._forgotten_until = boot + self.lifetime
-            self.last_tick = max(self.last_tick, self._forgotten_until)
+            self.forgotten_until = boot + self.lifetime
+            self.last_tick = max(self.last_tick, self.forgotten_until)
         while self._binding and self._binding[0][0].until <= self._tick:
             del self._binding[0]
 
@@ -84,8 +86,8 @@ class PlaneRule(Rule):
                 self.relief_until = plane.until
 
     def constrain(self, into: Constraints) -> None:
-        if self._tick < self._forgotten_until:
-            self._stand_if_near(into, float(self._forgotten_until - self._tick))
+        if self._tick < self.forgotten_until:
+            self._stand_if_near(into, float(self.forgotten_until - self._tick))
         here = self._peers.here
         for plane, robot in self._binding:
             slack = max(plane.offset - (plane.x * here.x + plane.y * here.y), 0.0)

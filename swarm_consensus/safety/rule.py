@@ -30,6 +30,7 @@ class RuleRow(IntEnum):
     ROVER_BODY = auto()
     TERRITORIES = auto()
     CLOSE_PASSING = auto()  # core, of a rover whose margin shrinks with its speed
+    LANE_BORDER = auto()
     NEIGHBOURS = auto()  # core: separation and links
     OWN_PLANES = auto()  # core: those that the robot has announced
     LINE_OF_SIGHT = auto()

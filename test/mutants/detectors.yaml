@@ -3,6 +3,9 @@ a barrier closes without a majority: test/systems/squads/test_parts.py::test_a_b
 a blocked robot gives its load back: test/systems/tasks/deliveries/test_task_actions.py::test_a_robot_that_is_blocked_with_a_load_keeps_its_task
 a body may go any way into a station: test/worlds/test_true_bodies.py::test_no_command_swings_a_docked_rectangle_deep_into_the_conveyor
 a border constrains nothing: test/safety/test_territory_rules.py::test_a_holder_moves_without_a_radio_up_to_its_border
+a border ends before its announcement: test/safety/test_lane_border.py::test_a_rover_keeps_its_line_while_a_distant_one_can_rely_on_it
+a border ends beside another rover: test/safety/test_lane_border.py::test_a_rover_keeps_its_line_until_it_certainly_has_its_separation
+a border need not outlast the command timeout: test/safety/test_lane_border.py::test_a_line_counts_only_for_commands_that_end_before_its_announcement_does
 a braking vehicle may turn towards a zone: test/systems/zones/test_speed_limits.py::test_a_rover_that_turns_towards_a_zone_at_full_speed_has_slowed_down[braking]
 a broadcast delivers on echoes: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
 a broadcast echoes every value: test/agreement/test_byzantine.py::test_what_one_honest_member_delivers_all_do[0]
@@ -87,6 +90,7 @@ a link trusts old data: test/safety/test_shield_rules.py::test_old_data_ends_the
 a load is taken before the log knows: test/systems/tasks/deliveries/test_loads.py::test_no_load_is_requested_while_the_log_cannot_record_it
 a loaded robot bids for another load: test/systems/tasks/deliveries/test_loads.py::test_the_load_of_a_cancelled_task_bars_the_next_until_the_deck_is_empty[actions0-unsigned]
 a loaded task is given to another robot: test/systems/tasks/board/test_task_board.py::test_load_is_stranded_with_its_place_and_goes_on_when_the_robot_returns
+a lost region is shrunk beside a border: test/safety/test_lane_border.py::test_the_region_of_a_lost_rover_is_not_shrunk_beside_a_line[request_1-False]
 a member commits without a prepare quorum: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[certificate_first]
 a member votes for every proposal: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[one_vote]
 a minority is a quorum: test/safety/test_shield_rules.py::test_a_robot_that_receives_everybody_stops_when_their_grants_end[0-12]
@@ -111,7 +115,7 @@ a plane counts although its robot was placed beyond it: test/safety/test_planes.
 a plane is kept without the command timeout: test/safety/test_planes.py::test_the_last_command_of_a_failed_node_keeps_its_plane[1]
 a plane may cut the segment: test/safety/test_planes.py::test_a_plane_is_moved_beyond_the_segment_and_the_way_of_the_last_command
 a plane may cut the way of the last command: test/safety/test_planes.py::test_a_plane_is_moved_beyond_the_segment_and_the_way_of_the_last_command
-a plane need not outlast the command timeout: test/safety/test_planes.py::test_a_plane_counts_only_for_commands_that_end_before_it_does
+a plane need not outlast the command timeout: test/safety/test_lane_border.py::test_a_line_counts_only_for_commands_that_end_before_its_announcement_does
 a position error is ignored: test/safety/test_shield_rules.py::test_a_position_error_widens_the_separation
 a power-on forgets a local disarm: test/systems/operators/test_power_on.py::test_a_local_disarm_holds_until_a_later_signed_arm[direct]
 a primary may propose any value: test/agreement/test_byzantine.py::test_protocol_passes_each_scripted_attack[bound_primary]
@@ -154,9 +158,10 @@ a reported position error widens no margin: test/robot/test_reported_error.py::t
 a restart ends a promised area: test/safety/test_promised_areas.py::test_a_robot_that_has_started_stands_until_a_quorum_has_heard_it_or_any_promise_has_expired
 a restart ends the doubt about the site: test/systems/site_updates/test_updates_with_faults.py::test_a_robot_that_has_rejoined_and_restarts_unheard_does_not_trust_its_old_walls
 a restart presumes the near zone free: test/robot/test_near_zone_store.py::test_restarted_robot_stays_before_what_it_cannot_see_until_a_person_confirms_that_it_is_gone
-a restarted robot does not wait for its planes: test/safety/test_planes.py::test_a_restarted_robot_stands_until_its_forgotten_planes_have_ended
+a restarted robot does not wait for its planes: test/safety/test_lane_border.py::test_a_restarted_rover_does_not_even_turn_until_its_forgotten_line_has_ended
 a restarted robot has no doubt: test/safety/test_restarted_witness.py::test_sign_of_life_from_before_the_stored_one_is_doubted
 a restarted robot trusts its parking areas: test/systems/site_updates/test_parking_areas.py::test_a_robot_that_was_off_while_an_area_was_added_stands_until_it_has_read_the_log
+a restarted rover does not wait for its border: test/safety/test_lane_border.py::test_a_restarted_rover_does_not_even_turn_until_its_forgotten_line_has_ended
 a return place constrains nothing: test/safety/test_territory_rules.py::test_a_robot_stays_in_range_of_the_place_to_which_its_neighbour_returns
 a return times out during a radio outage: test/systems/tasks/surveys/test_survey_days.py::test_returning_drone_waits_out_a_radio_outage_unless_its_battery_is_at_the_reserve[0.26-True]
 a returned fix is trusted at once: test/vehicles/test_error_bound.py::test_report_between_a_returned_fix_and_the_next_tick_keeps_the_drone_stopped
@@ -199,6 +204,7 @@ a robot without a link stays where it is: test/worlds/test_known_contacts.py::te
 a robot without a quorum ignores one that had shut down: test/worlds/test_dead_spots.py::test_a_robot_in_a_dead_spot_allows_for_one_that_had_shut_down_and_is_admitted_again
 a robot without its gap keeps its speed: test/safety/test_teammate_rule.py::test_a_wall_hides_no_teammate_if_it_is_mapped_or_has_no_gap[True-None-0.17-pace3]
 a robot's ROS graph reaches the network by default: test/ros/test_confinement.py::test_a_node_stays_on_board_unless_its_parameters_or_its_stored_folder_say_otherwise[given0-GraphReach.ON_BOARD-GraphReach.NETWORK]
+a rover adopts a border that its body crosses: test/safety/test_lane_border.py::test_a_rover_adopts_no_line_that_its_body_may_reach
 a rover drives along a wall while its error grows: test/robot/test_reported_error.py::test_a_rover_whose_error_outgrows_an_aisle_stops_until_it_is_resumed[alone]
 a rover may land blind: test/safety/test_columns.py::test_rover_never_moves_without_its_lease
 a rover may stray a little farther off the floor in every tick: test/safety/test_tolerances.py::test_slow_commands_take_a_rover_off_the_floor_of_its_teammates_only_once
@@ -273,6 +279,7 @@ an unconfirmed picture counts: test/systems/tasks/surveys/test_retakes.py::test_
 an unstored release hides its territory: test/safety/test_territory_rules.py::test_a_claim_that_overlaps_another_is_held_only_once_the_release_of_that_is_stored
 an update opens a parking area with a robot in it: test/systems/site_updates/test_parking_areas.py::test_a_parking_area_stays_closed_until_the_robot_in_it_has_started
 another log is reported at once: test/agreement/test_log_identity.py::test_no_member_reports_another_log_that_is_set_aside_promptly
+any announced border certifies: test/safety/test_lane_border.py::test_it_keeps_its_separation_from_one_that_announces_no_line_or_another[heard1]
 any answer opens a door: test/systems/zones/test_door_requests.py::test_only_a_plain_answer_to_its_key_lets_a_robot_enter[result1]
 any chunk of a bundle is accepted: test/network/test_gossip.py::test_a_wrong_length_index_or_proof_is_reported_as_forgery[change2]
 any copy is recovered: test/systems/shared_log/test_fleet_log.py::test_forced_log_continues_from_the_best_copy_and_fences_the_returning_voter
@@ -430,6 +437,7 @@ the filter has no speed limit: test/safety/test_constraints.py::test_the_result_
 the floor ignores the altitude of the tail: test/safety/test_terrain.py::test_tail_that_is_still_low_keeps_the_setpoint_from_leading_it_over_an_edge
 the gate checks no turn beside what has come near: test/worlds/test_true_bodies.py::test_no_joystick_turns_a_rectangle_into_a_pallet_that_is_put_down_beside_it[uses passages]
 the gate forgets its commands: test/safety/test_rectangle.py::test_a_command_that_has_not_taken_effect_counts_as_momentum
+the gate ignores a lane border: test/safety/test_lane_border.py::test_no_command_that_passes_the_gate_takes_the_body_across_its_line
 the gate ignores speed limits: test/systems/zones/test_speed_limits.py::test_the_gate_limits_a_command_from_any_controller
 the gate ignores the rectangle: test/safety/test_rectangle.py::test_a_robot_that_restarts_in_an_aisle_lets_no_controller_spin_it
 the gate ignores the speed limits of an update: test/systems/site_updates/test_updates.py::test_the_gate_limits_any_command_in_a_new_slow_zone

@@ -123,14 +123,11 @@ def aisle(width, turn=0.0, **radio):
 
 
 @pytest.mark.slow
-@pytest.mark.release_after(2)
+@pytest.mark.release_after(1)
 @pytest.mark.parametrize(
-    ("width", "turn", "loss"), [(3.2, 0.0, 0.0), (None, 1.0, 0.1), (3.2, 2.0, 0.2), (3.6, 0.0, 0.2), (4.0, 0.0, 0.0)]
+    ("width", "turn", "loss"), [(3.2, 0.0, 0.0), (3.2, 2.0, 0.2), (3.6, 0.0, 0.2), (4.0, 0.0, 0.0)]
 )
 def test_two_rectangles_keep_right_and_pass_without_stopping(width, turn, loss):
-    """Without a width, the aisle has that which ``swarm check`` states."""
-    wide = parse_values(aisle(9.0))
-    width = width or aisle_for_two(wide, model_of(wide, "amr"))
     with sc.Simulation(aisle(width, turn, loss=loss), physics="kinematic") as sim:
         track = []
         while not sim.done:
@@ -144,14 +141,48 @@ def test_two_rectangles_keep_right_and_pass_without_stopping(width, turn, loss):
 
 @pytest.mark.slow
 @pytest.mark.release_after(1)
-@pytest.mark.parametrize("restarted", [["a"], ["a", "b"]])
-def test_rectangles_go_on_after_a_restart_while_they_are_abreast(restarted):
-    with sc.Simulation(aisle(3.2), physics="kinematic") as sim:
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {},
+        {"scanner": {"range_m": 8}},
+        {"footprint_m": [1.2, 0.6], "speed_m_s": 1},
+        {"footprint_m": None, "radius_m": 0.4},
+    ],
+)
+def test_two_rovers_pass_in_the_aisle_that_the_check_states(changes):
+    keys = {"vehicles": {"amr": AMR | changes}, "duration_s": 40}
+    wide = parse_values(aisle(9.0) | keys)
+    width = aisle_for_two(wide, model_of(wide, "amr")) + 0.005  # the corners are rounded
+    with sc.Simulation(aisle(width, 1.0, loss=0.1) | keys, physics="kinematic") as sim:
+        assert sim.run().held  # one that has to back out needs over 45 s
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(6))
+def test_no_joystick_brings_rectangles_that_are_abreast_into_contact(seed):
+    world = aisle(2.45, loss=0.2) | {"external": {"takeover": ["a", "b"]}, "duration_s": 40}
+    sticks = np.random.default_rng(seed).choice([-2.0, 0.0, 0.3, 2.0], (8, 2, 2))
+    with sc.Simulation(world, physics="kinematic", seed=seed) as sim:
+        while sim.step().positions[0, 0] < sim.state.positions[1, 0] - 0.5:
+            pass
+        assert math.dist(*sim.state.positions) < 1.2
+        for stick in np.repeat(sticks, 10, axis=0):
+            sim.step(commands=[[forward, 0.0, 0.0, turn] for forward, turn in stick])
+        assert sim.verdict().metrics["contacts"] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(2)
+@pytest.mark.parametrize(("width", "restarted"), [(3.2, ["a"]), (2.45, ["a"]), (3.2, ["a", "b"])])
+def test_rectangles_go_on_after_a_restart_while_they_are_abreast(width, restarted):
+    with sc.Simulation(aisle(width), physics="kinematic") as sim:
         while sim.step().positions[0, 0] < -0.7:
             pass
         time = round(sim.state.time, 1)
     faults = [{"robot": name, "crash_s": time, "restart_s": time + 1.0} for name in restarted]
-    with sc.Simulation(aisle(3.2) | {"faults": faults, "duration_s": 45}, physics="kinematic") as sim:
+    with sc.Simulation(aisle(width) | {"faults": faults, "duration_s": 55}, physics="kinematic") as sim:
         while sim.state.time < time + 1.0:
             sim.step()
         assert math.dist(*sim.state.positions) < 1.74  # their usual separation
@@ -162,14 +193,14 @@ def test_the_check_states_the_room_for_two(tmp_path, capsys):
     (tmp_path / "aisle.yaml").write_text(json.dumps(aisle(3.2)))
     assert main(["check", str(tmp_path / "aisle.yaml"), "close_formation"]) == 0
     text = capsys.readouterr().out
-    assert "amr: two pass in an aisle of 3.06 m; stations side by side need a pitch of 1.90 m" in text
+    assert "amr: two pass in an aisle of 2.38 m; stations with approaches of 1 m need a pitch of 1.49 m" in text
     assert "from a spacing of 1.92 m, and at about 0.12 m/s at this world's 0.70 m" in text
 
 
 @pytest.mark.slow
 def test_two_rectangles_serve_conveyors_side_by_side_at_the_pitch_that_the_check_states():
     wide = parse_values(aisle(9.0))
-    rows = 6.0 + station_pitch(model_of(wide, "amr")) * np.array([-0.5, 0.5])
+    rows = 6.0 + station_pitch(model_of(wide, "amr"), 1.0) * np.array([-0.5, 0.5])
     station = {"heading_rad": 0, "within_m": 0.05, "approach_m": 1}
     stops = [[{"place": f"belt_{n}", "stay_s": 5}, {"at_m": [9, y]}] for n, y in enumerate((3, 9))]
     world = {

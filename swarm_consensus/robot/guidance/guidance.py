@@ -117,6 +117,7 @@ class MotionGuidance:
         self._intents.driver = None
         self._intents.keeps_lane = False
         self._intents.passes_closely = False
+        self._intents.lane_border = None
         self.deadlock.requests.payload = None
         self._detour = None
         self.proposal = None

@@ -175,7 +175,7 @@ class CoreSteps:
     def _turn_from_walls(self, proposal: MotionProposal) -> None:
         if self._intents.passes_closely:
             self._shield.pass_closely()
-        if not self._intents.keeps_lane:
+        if not (self._intents.keeps_lane or self._shield.peers.margins.has_border):
             proposal.velocity = self._shield.walls.steered(proposal.velocity)
 
     def _follow_strayed(self, proposal: MotionProposal) -> None:

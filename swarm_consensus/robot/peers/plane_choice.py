@@ -67,6 +67,8 @@ class PlaneChoice:
             slack = room - self._speed * (_USUAL_AGE * self._period + timeout)
             u, v, _ = neighbours.velocity(robot)
             towards = u * (here.x - places.x[robot]) + v * (here.y - places.y[robot])
+            if towards > 0.0 and robot in neighbours.margins.beyond_border:  # it needs planes only after it has passed
+                continue
             approach = max(towards, 0.0) / max(places.distance[robot], apart[robot])  # m/s
             if self._gain * slack < approach + _SPEED_UP * self._speed:
                 found.append((room, robot))

@@ -30,6 +30,11 @@ def has_teammates(config: SafetyConfig) -> bool:
     return config.teammates is not None
 
 
+def uses_borders(config: SafetyConfig) -> bool:
+    """Return whether a robot is a rectangle that the radio keeps apart from others."""
+    return config.vehicle.footprint is not None and not has_teammates(config)
+
+
 def has_autopilots(config: SafetyConfig) -> bool:
     return any(peer.lands for peer in config.roster)
 
@@ -41,6 +46,7 @@ TABLE: Final[tuple[tuple[RuleRow, str, Callable[[SafetyConfig], bool]], ...]] = 
     (RuleRow.LINE_OF_SIGHT, "line_of_sight.SightRule", lambda config: bool(config.blocking) or config.senses_walls),
     (RuleRow.APPROACH_CORRIDOR, "rovers.corridor.CorridorRule", has_rover_body),
     (RuleRow.ROVER_BODY, "rovers.rule.RoverRule", has_rover_body),
+    (RuleRow.LANE_BORDER, "rovers.border_rule.BorderRule", uses_borders),
     (RuleRow.TEAMMATES, "rovers.teammate_rule.TeammateRule", has_teammates),
     (RuleRow.ZONES, "rovers.zone_rule.ZoneRule", lambda config: bool(config.zones)),
     (RuleRow.TERRAIN, "flight.terrain_rule.TerrainRule", lambda config: config.terrain is not None),

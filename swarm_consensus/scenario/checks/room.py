@@ -11,6 +11,7 @@ import numpy as np
 from swarm_consensus.motion.planning.wall_distances import turning_distance
 from swarm_consensus.safety.config import PASSING_MARGIN, relief_for
 from swarm_consensus.safety.planes import lifetime_for
+from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import SiteConfig
@@ -18,6 +19,8 @@ from swarm_consensus.scenario.checks.vehicles import rounded_up
 from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest
 from swarm_consensus.scenario.placement import distances, separation
 
+_USUAL_APPROACH = 1.0  # m, for a world without one
+_AT_ENTRANCE = 0.05  # m beyond the separation, with which a rover reaches an entrance beside a docked one
 _MOST_PLACES = 256  # of which the spacing is measured
 
 
@@ -37,8 +40,9 @@ def _lines_of(scenario: Scenario, vehicle: str, model: VehicleModel, speed: floa
         line += f", and at about {formation_speed(scenario, model, spacing):.2f} m/s at this world's {spacing:.2f} m"
     yield line
     if model.dims == 2:
-        aisle, pitch = aisle_for_two(scenario, model), station_pitch(model)
-        yield f"{vehicle}: two pass in an aisle of {aisle:.2f} m; stations side by side need a pitch of {pitch:.2f} m"
+        approach = min([each.approach_m for each in scenario.places if each.approach_m], default=_USUAL_APPROACH)
+        pitch = f"stations with approaches of {approach:g} m need a pitch of {station_pitch(model, approach):.2f} m"
+        yield f"{vehicle}: two pass in an aisle of {aisle_for_two(scenario, model):.2f} m; {pitch}"
 
 
 def formation_spacing(scenario: Scenario, model: VehicleModel, speed: float) -> float:
@@ -53,13 +57,21 @@ def formation_speed(scenario: Scenario, model: VehicleModel, spacing: float) -> 
 
 def aisle_for_two(scenario: Scenario, model: VehicleModel) -> float:
     """Return the width in which two rovers keep right and pass each other, m."""
-    closest = separation(model, model) - 2.0 * relief_for(model.reach, model.creep_reach)
-    return rounded_up(closest + PASSING_MARGIN + 2.0 * turning_distance(SiteConfig(scenario, model)))
+    between = separation(model, model) - 2.0 * relief_for(model.reach, model.creep_reach) + PASSING_MARGIN
+    if model.footprint is not None:
+        between = min(between, BodyShape(model).abreast)
+    return rounded_up(between + 2.0 * turning_distance(SiteConfig(scenario, model)))
 
 
-def station_pitch(model: VehicleModel) -> float:
-    """Return the distance between two parallel approaches that rovers can use at the same time, m."""
-    return rounded_up(separation(model, model) + PASSING_MARGIN)
+def station_pitch(model: VehicleModel, approach: float) -> float:
+    """Return the distance between two parallel approaches of a length, m, that rovers can use at the same time."""
+    apart = separation(model, model)
+    if model.footprint is None:
+        return rounded_up(apart + PASSING_MARGIN)
+    shape = BodyShape(model)
+    to_enter = math.sqrt(max((apart + _AT_ENTRANCE) ** 2 - approach**2, 0.0))
+    to_turn = 2.0 * (shape.side_clearance - shape.half_width + shape.radius)
+    return rounded_up(min(max(to_enter, to_turn), apart + PASSING_MARGIN))
 
 
 def _headway(scenario: Scenario) -> float:

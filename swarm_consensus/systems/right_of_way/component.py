@@ -29,6 +29,8 @@ from swarm_consensus.rovers.facing import turning_to
 from swarm_consensus.rovers.wide_corners import widest_offset
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.safety.limits import Limit
+from swarm_consensus.safety.rules import uses_borders
+from swarm_consensus.safety.rules.rovers.body.shape import BodyShape
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.passing import Lane, lane_for
@@ -53,6 +55,7 @@ _LONGEST: Final = 3600.0  # s, the longest trip as far as priorities go
 _LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
 _LONG_LEAD: Final = 0.9  # s, for a rectangular rover: in a passage it cannot take a small step aside onto the roadmap
 _SWING: Final = 0.45  # share of `widest_offset` that a fast rover adds to its margin, since it is rarely on its plan
+_NO_LANES_S: Final = 30.0  # for which priorities alone decide, after a rover has stalled in its lane
 _SHUFFLE, _SHUFFLE_S = 0.7, 1.5  # m and s, of a step aside that it leaves out, since that takes two turns
 
 
@@ -67,6 +70,7 @@ class RightOfWay(SystemComponent):
         self._every: int = max(1, round(EVERY * config.rate))
         self._apart: float = 2.0 * (me.radius + me.reach + me.localisation[0])
         self._is_rectangle: bool = config.vehicle.footprint is not None
+        self._abreast = BodyShape(config.vehicle).abreast if uses_borders(config) else math.inf  # m
         self._slowness = 1.0  # of the next part of its course, as `ZoneTraffic.slowness`
         self.grow()
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
@@ -94,6 +98,8 @@ class RightOfWay(SystemComponent):
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
         self._level: float | None = None  # m, altitude at which a multirotor passes others
         self._lane: Lane | None = None  # in which a rover passes others
+        self._had_lane = False  # after the last decision
+        self._lanes_from = 0.0  # s
         self._keeps_course = False
         self._is_wedged = False  # its course to a waypoint is free by the plans, but the safety filter disagrees
         self._limits: set[Limit] = set()  # the constraints that were active since the last decision
@@ -187,6 +193,7 @@ class RightOfWay(SystemComponent):
         if self._lane is not None:
             self._robot.intents.keeps_lane = True
             self._robot.intents.passes_closely = self._lane.is_close
+            self._robot.intents.lane_border = self._lane.border
         elif self._is_rectangle and planner.course and not self._is_wedged:
             later = _departure(planner.course, self._tick / self._rate, float(here[0]), float(here[1]), self._slowness)
             u, v = (u, v) if later is None else turning_to(situation, later[0], later[1])
@@ -365,7 +372,10 @@ class RightOfWay(SystemComponent):
         self._plan_end = math.inf, math.inf
         self._speed = speed
         displaces = target.stay is not None or target.kind is TargetKind.DOCK
-        if len(situation.position) == 2 and context.neighbours.is_leased and stalled < STALLED:
+        if self._had_lane and stalled >= STALLED:
+            self._lanes_from = now + _NO_LANES_S
+        self._had_lane = False
+        if len(situation.position) == 2 and context.neighbours.is_leased and now >= self._lanes_from:
             passing = yield from self._pass_in_lane(trip, direct, others, displaces)
             if passing is not None:
                 return passing
@@ -383,7 +393,7 @@ class RightOfWay(SystemComponent):
     ) -> Work[MotionPlan | None]:
         """Return the plan of a rover that keeps right of oncoming ones; None if it cannot, or another is near."""
         planner = self._planner
-        lane = yield from planner.known.budget.paced(lane_for(direct, self._speed, others, planner))
+        lane = yield from planner.known.budget.paced(lane_for(direct, self._speed, others, planner, self._abreast))
         if lane is None:
             return None
         rest = [other for other in others if other not in lane.oncoming]
@@ -394,6 +404,7 @@ class RightOfWay(SystemComponent):
         if lane.has_begun:
             planner.course = plan.trajectory
             self._lane = lane
+            self._had_lane = True
         return plan
 
     def _is_new(self, target: TrafficTarget, end: tuple[float, float]) -> bool:
@@ -450,6 +461,7 @@ class RightOfWay(SystemComponent):
                 margin = min(margin, max(math.hypot(x - here[0], y - here[1]) - apart - MARGIN, MARGIN))
             other = Other(robot, x, y, apart, margin, plans.get(robot), math.hypot(u, v) < SLOW)
             other.closest = neighbours.margins.closest[robot] + neighbours.margins.wide[robot]
+            other.is_alike = self._robot.config.roster[robot].radius == self._robot.config.vehicle.radius
             found.append(other)
         for disc in self._robot.components.closed():
             found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))

@@ -27,6 +27,7 @@ _GOES_ON_S: Final = 2.0  # for which the other robot must keep its course after 
 _LINE_UP_S: Final = 1.0  # of travel, by which a lane begins before the two come within their separation
 _JOIN: Final = 0.6  # separations ahead, at which a robot that is late joins its lane
 _RAMP: Final = 1.5  # separations, over which it changes to its lane and back
+_SETTLING: Final = 1.0  # separations, by which a lane begins earlier if the rover must lie straight in it
 _BISECTIONS: Final = 8
 _STEP: Final = 190  # units of the budget, for each of the three steps of geometry
 
@@ -55,10 +56,16 @@ class Lane(NamedTuple):
     oncoming: list[Other]  # the robots that it passes
     has_begun: bool  # the robot has left its direct path
     is_close: bool  # it is about to come nearer to one than their usual separation
+    border: tuple[complex, complex] | None  # that it then needs: a place on the middle line, m, and the way across
 
 
-def lane_for(direct: Trajectory, speed: float, others: list[Other], planner: PrioritisedPlanner) -> Work[Lane | None]:
-    """Return the way past the robots that the `direct` trajectory meets in an aisle; None if there is none."""
+def lane_for(
+    direct: Trajectory, speed: float, others: list[Other], planner: PrioritisedPlanner, abreast: float
+) -> Work[Lane | None]:
+    """Return the way past the robots that the `direct` trajectory meets in an aisle; None if there is none.
+
+    `abreast` is the width in which two such rovers pass across a lane border, m; infinite if they use none.
+    """
     meetings = _first_meetings(direct, others)
     if not meetings:
         return None
@@ -66,16 +73,20 @@ def lane_for(direct: Trajectory, speed: float, others: list[Other], planner: Pri
     apart, reach = first.other.apart, first.other.apart + first.other.margin
     length = apart + speed * _LINE_UP_S  # of the lane before the meeting
     around = shapely.Point(first.place.real, first.place.imag).buffer(
-        length + reach + _RAMP * apart, cap_style="square"
+        length + reach + (_RAMP + _SETTLING) * apart, cap_style="square"
     )
     walls = shapely.difference(around, planner.known.tiles.within(around))
     yield _STEP
     aisle = _aisle_at(first, length, reach, walls)
     yield _STEP
     closest = max([each.other.closest for each in meetings])
-    if aisle is None or aisle.width < closest + PASSING_MARGIN:
+    if aisle is None:
         return None
-    gap = min(apart + 2.0 * PASSING_MARGIN, 0.5 * (closest + aisle.width))
+    needs_border = aisle.width < closest + PASSING_MARGIN
+    if needs_border and not (aisle.width >= abreast and all(each.other.is_alike for each in meetings)):
+        return None
+    gap = min(apart + 2.0 * PASSING_MARGIN, 0.5 * ((abreast if needs_border else closest) + aisle.width))
+    length += _SETTLING * apart if needs_border else 0.0
     corners = [complex(x, y) for _, x, y in direct]
     start, end = corners[first.leg : first.leg + 2]
     detour = _detour(start, end, aisle, -0.5j * gap * aisle.axis, length, apart)
@@ -85,8 +96,9 @@ def lane_for(direct: Trajectory, speed: float, others: list[Other], planner: Pri
     path = [[each.real, each.imag] for each in (*corners[: first.leg + 1], *detour, *corners[first.leg + 1 :])]
     ahead = -aisle.along(start) if first.leg == 0 else np.inf
     is_close = gap < apart + PASSING_MARGIN and ahead < length + _JOIN * apart
+    border = (aisle.middle, 1.0j * aisle.axis) if needs_border and is_close else None
     oncoming = [each.other for each in meetings]
-    return Lane(timed(path, direct[0][0], speed, np.inf), oncoming, ahead < length + _RAMP * apart, is_close)
+    return Lane(timed(path, direct[0][0], speed, np.inf), oncoming, ahead < length + _RAMP * apart, is_close, border)
 
 
 def _detour(start: complex, end: complex, aisle: Aisle, aside: complex, length: float, apart: float) -> list[complex]:

@@ -67,6 +67,7 @@ class Other:
         self.plan = plan
         self.stands = stands
         self.closest = apart
+        self.is_alike = False  # it has this robot's size
 
     @staticmethod
     def fixed(robot: int, x: float, y: float, apart: float) -> Other:

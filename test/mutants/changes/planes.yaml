@@ -43,19 +43,19 @@ a plane counts after its end:
   guarantee: S2
 a plane need not outlast the command timeout:
   file: safety/neighbour_rule.py
-  old: vehicle.tick + self._command_ticks
-  new: vehicle.tick + 1
+  old: tick + self._command_ticks
+  new: tick + 1
   origin: docs/specification/collisions.md
   guarantee: S2
 a plane certifies a segment that is too near:
   file: safety/neighbour_rule.py
-  old: 'if plane.hindmost(here) >= border:'
-  new: "if (border := min(border, plane.hindmost(here))) < math.inf:"
+  old: 'if plane.hindmost(here) >= nearest:'
+  new: "if (nearest := min(nearest, plane.hindmost(here))) < math.inf:"
   origin: docs/specification/collisions.md
   guarantee: S2
 a plane counts although its robot was placed beyond it:
   file: safety/neighbour_rule.py
-  old: max(plane.offset, plane.foremost(other) + rounding)
+  old: max(plane.offset, plane.foremost(places.span(robot).other) + places.rounding[robot])
   new: plane.offset
   origin: docs/specification/collisions.md
   guarantee: S2
@@ -99,5 +99,53 @@ a relief counts beside a drone:
   file: safety/margins.py
   old: ' and not (me.flies or peer.flies):'
   new: ':'
+  origin: docs/specification/collisions.md
+  guarantee: S2
+the gate ignores a lane border:
+  file: safety/rules/rovers/border_rule.py
+  old: 'self._lack(self.own, each * linear[0], each * yaw_rate) <= 0.0'
+  new: 'True'
+  origin: docs/specification/collisions.md
+  guarantee: S2
+a rover adopts a border that its body crosses:
+  file: safety/rules/rovers/border_rule.py
+  old: ' and self._lack(wanted, 0.0, 0.0) <= -_SPARE'
+  new: ''
+  origin: docs/specification/collisions.md
+  guarantee: S2
+any announced border certifies:
+  file: safety/rules/rovers/border_rule.py
+  old: 'border.mirrored == self.own'
+  new: 'self.own is not None'
+  origin: docs/specification/collisions.md
+  guarantee: S2
+a border need not outlast the command timeout:
+  file: safety/rules/rovers/border_rule.py
+  old: 'until >= self._neighbours.command_end and '
+  new: ''
+  origin: docs/specification/collisions.md
+  guarantee: S2
+a border ends before its announcement:
+  file: safety/rules/rovers/border_rule.py
+  old: 'self._tick >= self.announced_until and '
+  new: ''
+  origin: docs/specification/collisions.md
+  guarantee: S2
+a border ends beside another rover:
+  file: safety/rules/rovers/border_rule.py
+  old: ' and all(map(self._neighbours.is_separated, self._peers.placed))'
+  new: ''
+  origin: docs/specification/collisions.md
+  guarantee: S2
+a restarted rover does not wait for its border:
+  file: safety/rules/rovers/border_rule.py
+  old: 'self._tick < self._planes.forgotten_until'
+  new: 'False'
+  origin: docs/specification/collisions.md
+  guarantee: S2
+a lost region is shrunk beside a border:
+  file: safety/peer_table.py
+  old: 'if self.margins.has_border:'
+  new: 'if False:'
   origin: docs/specification/collisions.md
   guarantee: S2

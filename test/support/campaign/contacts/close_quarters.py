@@ -13,7 +13,7 @@ from campaign.contacts.faults import Encounter, Fault, add_fault, draw_end
 from campaign.contacts.halls import VEHICLES
 from campaign.draft import UnsuitableDrawError, between, rectangle
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.scenario.checks.room import aisle_for_two
+from swarm_consensus.scenario.checks.room import aisle_for_two, station_pitch
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import separation
 
@@ -25,7 +25,7 @@ _ROVERS = (_BLIND["amr"], _BLIND["amr"], _BLIND["long"], VEHICLES["amr"], VEHICL
 
 
 def draw_close_quarters(rng: Random) -> Crossing:
-    return rng.choice([_dense_grid, _aisle])(rng)
+    return rng.choice([_dense_grid, _dense_grid, _aisle, _aisle, _twin_stations])(rng)
 
 
 def _dense_grid(rng: Random) -> Crossing:
@@ -60,11 +60,32 @@ def _aisle(rng: Random) -> Crossing:
         routes[f"r{index}"] = [[(5.6, -5.6, 3.5)[index], y], [x, y]]
     world = _world(rng, rng.choice(_ROVERS), robots, routes)
     in_the_open = Case(world | {"bounds_m": rectangle(0.0, 0.0, 9.0, 9.0)[::2], "duration_s": 1}).scenario
-    half = round(0.5 * (aisle_for_two(in_the_open, model_of(in_the_open, "own")) + rng.uniform(0.0, 0.25)), 3)
+    half = round(
+        0.5
+        * (aisle_for_two(in_the_open, model_of(in_the_open, "own")) + rng.choice([0.0, 0.7]) + rng.uniform(0.01, 0.2)),
+        3,
+    )
     walls = [rectangle(0.0, side * (half + 0.1), _HALF_AISLE_M, 0.1) for side in (-1, 1)]
     world["obstacles"] = [{"polygon_m": each} for each in walls]
     world["bounds_m"] = rectangle(0.0, 0.0, _HALF_AISLE_M + 0.5, half + 0.2)[::2]
     return Crossing(world, unit=1.8, fragile=[], begins=3.0, is_tethered=False)
+
+
+def _twin_stations(rng: Random) -> Crossing:
+    """Two rectangles keep serving conveyors that are nearer to each other than the rovers' separation."""
+    robots = [
+        {"name": f"r{n}", "vehicle": "own", "position_m": [between(rng, -3.0, -2.0), 2 * n - 1]} for n in range(2)
+    ]
+    world = _world(rng, rng.choice([_BLIND["amr"], VEHICLES["amr"]]), robots, {})
+    world |= {"bounds_m": [[-7, -4], [1.6, 4]], "mission": {"behaviour": "tasks"}, "agreement": {}}
+    model = model_of(Case(world | {"duration_s": 1}).scenario, "own")
+    rows = [round(side * (station_pitch(model, 1.0) + 0.05), 3) for side in (-0.5, 0.5)]
+    world["obstacles"] = [{"polygon_m": rectangle(1.1, y, 0.5, 0.4)} for y in rows]
+    station = {"heading_rad": 0, "within_m": 0.05, "approach_m": 1}
+    world["places"] = [{"name": f"belt_{n}", "at_m": [0, y]} | station for n, y in enumerate(rows)]
+    trips = [[{"place": f"belt_{n}", "stay_s": between(rng, 1, 5)}, {"at_m": [-4, 4 * n - 2]}] * 4 for n in range(2)]
+    world["tasks"] = [{"name": f"trips_{n}", "robots": [f"r{n}"], "stops": stops} for n, stops in enumerate(trips)]
+    return Crossing(world, unit=1.8, fragile=[], begins=9.0, is_tethered=False)
 
 
 def _world(rng: Random, vehicle: dict[str, Any], robots: list[Any], routes: dict[str, Any]) -> dict[str, Any]:

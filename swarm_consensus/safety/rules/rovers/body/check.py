@@ -216,6 +216,14 @@ class SweepCheck:
     def note_command(self, linear: Vector, yaw_rate: float, share: float) -> None:
         self.momentum.note(share * linear[0], share * yaw_rate)
 
+    def foremost(self, normal: complex, speed: float, yaw_rate: float) -> float:
+        """Return the greatest n.x, m, that the true body may reach on a command, m/s and rad/s; inf without a pose."""
+        if self._pose is None:
+            return math.inf
+        sweep = self.shape.swept(*self._pose, self.momentum.travel(speed, yaw_rate))
+        ahead = shapely.get_coordinates(sweep.hulls) @ (normal.real, normal.imag)
+        return float(ahead.max() + self._beyond(sweep))
+
     def share(self, speed: float, yaw_rate: float, spare: float = 0.0) -> float:
         """Return a share of a command that has no `blocker`; 0 if none is found."""
         return next((each for each in _SHARES if self.blocker(each * speed, each * yaw_rate, spare) is None), 0.0)
@@ -241,8 +249,12 @@ class SweepCheck:
             return found or self._in_scans(sweep, pose, speed, spare) or self._leaves_floor(sweep)
         return SCAN if self._meets(sweep, pose, speed, self._intruders, spare) else None
 
+    def _beyond(self, sweep: BodySweep) -> float:
+        """Return how far the true body may be outside the hulls of a sweep, m."""
+        return sweep.beyond + self.shape.margin + NOISE + self._error
+
     def _on_map(self, sweep: BodySweep, spare: float) -> Limit | None:
-        margin = sweep.beyond + self.shape.margin + NOISE + self._error + spare
+        margin = self._beyond(sweep) + spare
         walls = set[int]().union(*[self._walls_near(hull, margin) for hull in sweep.hulls])
         return self._label(walls if self.station is None else walls - self.station.sources)
 

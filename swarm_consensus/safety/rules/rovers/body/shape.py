@@ -15,6 +15,8 @@ HEADING_ERROR: Final = 0.02  # rad, bound on the error of the odometry's heading
 SLIP: Final = 0.01  # m, by which the body may slide sideways until it stands
 NOISE: Final = 0.03  # m of odometry noise beside mapped walls; a scanner's error includes it
 STEERING: Final = 0.04  # m on each side beyond the margins, which the rover needs to steer
+_LINING_UP: Final = 0.1  # m, by which two rovers must aim beyond their lanes to reach them in time
+_LINING_UP_SCANNED: Final = 0.45  # m, the same with scanners, which show less free space along a wall than there is
 _SHARES: Final = np.linspace(0.0, 1.0, 4)  # of a range of headings, at which a sweep is sampled
 
 
@@ -74,10 +76,21 @@ class BodyShape:
         self.lever = math.hypot(ahead, aside)
         self.radius = self.lever + self._rounding
         self.sway = HEADING_ERROR * self.lever + SLIP
+        self._lining_up = _LINING_UP_SCANNED if vehicle.scanners else _LINING_UP
         self.margin = self.sway + vehicle.uncertainty
         front = ahead * np.array((0, 1, 1, 0)) + 1j * aside * np.array((-1, -1, 1, 1))
         # one hull about both halves would be too wide at the axle
         self._halves = front[None, :1] if self.is_round else np.array((front, -front))
+
+    @property
+    def side_clearance(self) -> float:
+        """The distance that its centre keeps from a lane border along which it drives, m."""
+        return self.half_width + self.margin + NOISE + STEERING
+
+    @property
+    def abreast(self) -> float:
+        """The free width in which the centres of two such bodies line up on either side of a lane border, m."""
+        return 2.0 * self.side_clearance + self._lining_up
 
     def swept(self, position: complex, heading: float, travel: Travel) -> BodySweep:
         """Return what the body covers while it travels, in any order of driving and turning.
