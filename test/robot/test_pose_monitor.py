@@ -15,7 +15,9 @@ from robot.fault_rig import FaultRig, towards_wall
 from robot.recovery_rig import RATE, Rig, world
 
 from swarm_consensus.robot.messages import Odometry, TickInput
+from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.pose_monitor import GENTLE, PAUSE_S
+from swarm_consensus.robot.tracking.unanswered import UnansweredDistance
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options
@@ -254,6 +256,15 @@ def test_imperfect_base_with_exact_wheel_odometry_raises_no_alarm(like: str, tra
     rig.run(20.0)
     assert not any(map(is_pose_alarm, rig.statuses))
     assert rig.place[:2] == pytest.approx((-1, 1), abs=0.2)
+
+
+def test_a_rover_that_rolls_on_after_a_sudden_reversal_keeps_its_budget() -> None:
+    model = replace(presets()["rover"], tracking=0.1)  # which has no inertia
+    owed = UnansweredDistance(model, 0.1)
+    # commands, m/s, and steps, m, of a rover in PyBullet whose tyres slide
+    for command, step in [*[(0.58, 0.058)] * 9, (-0.53, 0.05), (-0.21, 0.015), (-0.22, 0.005), (-0.12, 0.006)]:
+        owed.add((command, 0.0, 0.0), (step, 0.0, 0.0), is_frozen=False)
+    assert owed.distance < 2.0 * model.tracking
 
 
 @pytest.mark.release

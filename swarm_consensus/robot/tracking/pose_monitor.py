@@ -97,6 +97,7 @@ class PoseMonitor:
         self._turn = UnansweredDistance(vehicle, config.period)
         self._pulls = _PullBacks(_PULL * vehicle.tracking + vehicle.uncertainty)
         self._last: VehiclePose | None = None
+        self._last_tick = 0
         self._linear: Vector = (0.0, 0.0, 0.0)  # m/s, the last command, heading frame
         self._yaw_rate = 0.0  # rad/s
         self._repeats = 0  # ticks for which the pose has repeated exactly
@@ -170,7 +171,9 @@ class PoseMonitor:
             return
         if pose is None or self.stage is BudgetStage.GIVEN_UP:
             return
+        periods = tick - self._last_tick
         self._last = pose
+        self._last_tick = tick
         if last is None:
             return
         is_frozen = pose.position == last.position and pose.heading == last.heading
@@ -179,7 +182,7 @@ class PoseMonitor:
             self._add_flight(pose, last, is_frozen, is_low)
             self._advance(tick, self._travel.response, 0.0)
         else:
-            slip = self._add_drive(pose, last, is_frozen)
+            slip = self._add_drive(pose, last, is_frozen, periods)
             is_turn = self._turn.distance > self._travel.distance
             self._advance(tick, self._turn.response if is_turn else self._travel.response, slip)
 
@@ -206,13 +209,16 @@ class PoseMonitor:
         counts = is_frozen or norm(forward, left, up) >= self._least_speed
         self._travel.add(command, (x - u, y - v, z - w), is_frozen, counts)
 
-    def _add_drive(self, pose: VehiclePose, last: VehiclePose, is_frozen: bool) -> float:
-        """Return the size of a correction that shows slipping wheels, m, or 0."""
+    def _add_drive(self, pose: VehiclePose, last: VehiclePose, is_frozen: bool, periods: int) -> float:
+        """Return the size of a correction that shows slipping wheels, m, or 0. The poses are `periods` apart."""
         speed = self._linear[0]
         x = pose.position[0] - last.position[0]
         y = pose.position[1] - last.position[1]
         forward = x * math.cos(pose.heading) + y * math.sin(pose.heading)
         turned = wrapped(pose.heading - last.heading)
+        if periods > 1:
+            self._travel.catch_up(speed, forward, periods)
+            self._turn.catch_up(self._yaw_rate, turned * self._rim, periods)
         self._travel.add((speed, 0.0, 0.0), (forward, 0.0, 0.0), is_frozen)
         self._turn.add((self._yaw_rate * self._rim, 0.0, 0.0), (turned * self._rim, 0.0, 0.0), is_frozen)
         if self._travel.response > 0.0:  # a steady yaw rate may only make up for unequal wheels

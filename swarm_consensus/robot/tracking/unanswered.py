@@ -10,6 +10,7 @@ from swarm_consensus.utilities.arrays import Vector, dot, norm
 
 FOLLOWS: Final = 0.25  # least share of the commanded motion that a vehicle must make
 _CERTAIN: Final = 2.0  # weight of a command while the pose repeats exactly, or moves against it; noise does neither
+_GRIP: Final = 5.0  # m/s^2, at which tyres slide: a rover that reverses rolls on at first, whatever its model says
 _FROZEN_IN_FLIGHT: Final = 4.0  # unlike wheel odometry, the pose of a flying body never repeats
 
 
@@ -39,7 +40,7 @@ class UnansweredDistance:
     def __init__(self, vehicle: VehicleModel, period: float, uncertainty: float = 0.0) -> None:
         self._period = period
         self._lag: float = vehicle.lag
-        self._braking: float = vehicle.braking
+        self._braking: float = vehicle.braking if vehicle.dims == 3 else min(vehicle.braking, _GRIP)
         self._flies: bool = vehicle.dims == 3
         self._zone: float = 0.5 * vehicle.tracking  # m, radius of the dead zone
         self._trust: float = vehicle.tracking / (vehicle.tracking + uncertainty)
@@ -58,6 +59,14 @@ class UnansweredDistance:
         """Begin again from zero, with the pose in the middle of the dead zone."""
         self._owed = STILL
         self._slack = STILL
+
+    def catch_up(self, command: float, step: float, periods: int) -> None:
+        """Take one axis of a rover after a late tick: the last command, m/s, and the step in so many periods, m.
+
+        The vehicle has kept the command before that one meanwhile. If it went the other way, it must first stop.
+        """
+        if command * step < 0.0:
+            self._model = (step / (periods * self._period), 0.0, 0.0)
 
     def add(self, command: Vector, step: Vector, is_frozen: bool, counts: bool = True) -> None:
         """Add one period's command, m/s, if it `counts`, and the step that the pose has made in that period, m."""

@@ -246,7 +246,8 @@ class GroundTruthJudge:
         """A status alone excuses nothing: the world must contain its cause."""
         scenario, robot = self._scenario, self._engine.robots[index]
         route = scenario.mission.routes_m.get(robot.name)
-        if route and status.reason is Reason.NONE and math.dist(route[0][:2], route[-1][:2]) < 2.0 * _MOVED_M:
+        is_short = route and math.dist(route[0][:2], route[-1][:2]) < 2.0 * _MOVED_M
+        if is_short and status.reason in (Reason.NONE, Reason.ARRIVED):
             return True  # it shuttles between points that are too close together to show that it moves
         orders = {each.order for each in scenario.commands}
         is_ordered_down = bool(orders & {"home", "land", "disarm"})
