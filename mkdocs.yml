@@ -80,6 +80,7 @@ nav:
       - worlds.md
       - maps.md
       - vehicles.md
+      - physics.md
       - calibration.md
       - bases.md
       - how-to/scanner.md

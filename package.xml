@@ -40,9 +40,9 @@
   <exec_depend>python3-cloudpickle</exec_depend>
   <exec_depend>python3-aiohttp</exec_depend>
   <exec_depend>python3-serial</exec_depend>
-  <!-- daqp, librt, mypy_extensions, msgspec, pynacl, rosbags and a newer shapely come from pip, into an environment
-       (docs/ros.md): rosdep knows no names for most of them, and may install nothing by pip beside Ubuntu's or Debian's
-       own packages -->
+  <!-- daqp, librt, mypy_extensions, msgspec, pynacl, rosbags, trimesh, pycollada and a newer shapely come from pip,
+       into an environment (docs/ros.md): rosdep knows no names for most of them, and may install nothing by pip
+       beside Ubuntu's or Debian's own packages -->
   <exec_depend>python3-venv</exec_depend>
 
   <test_depend>python3-pytest</test_depend>

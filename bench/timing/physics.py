@@ -1,6 +1,6 @@
 """Rigid-body worlds: control steps per second with 48 Hz velocity control and 240 Hz physics.
 
-Ours does more per step than the others: autopilots and contact detection run at every physics step. *Bare* is the upper
+Ours does more per step than the others: firmware, downwash and contacts at every physics step. *Bare* is the upper
 bound set by the engine and its Python binding: the same bodies, with weightless multirotors, whose state is only read.
 gym-pybullet-drones, if installed, runs its VelocityAviary with the same rates, starts and commands. The runs are
 interleaved in one process, and each number is the median CPU time.
@@ -46,7 +46,7 @@ def starts(count: int) -> Array:
 
 def world(kind: World, vehicle: Vehicle, count: int) -> BulletWorld | MujocoWorld:
     """Our world with `count` robots of one vehicle type."""
-    dims = 3 if vehicle == "multirotor" else 2
+    dims = 3 if vehicle == "crazyflie" else 2
     scenario = Scenario(
         file_version=1,
         name="physics",
@@ -69,7 +69,7 @@ def ours(kind: World, vehicle: Vehicle, count: int) -> Step:
     def step() -> None:
         nonlocal tick
         angle = tick / CONTROL_HZ
-        if vehicle == "multirotor":
+        if vehicle == "crazyflie":
             commands[:, :2] = SPEED * np.cos(angle), SPEED * np.sin(angle)
         else:
             commands[:, [0, 3]] = SPEED, 1.0
@@ -84,7 +84,7 @@ def bare_mujoco(vehicle: Vehicle, count: int) -> Step:
     """Only MuJoCo's step and a copy of the state."""
     engine = world(MujocoWorld, vehicle, count)._engine
     model, data = engine.model, engine.data
-    if vehicle == "multirotor":
+    if vehicle == "crazyflie":
         model.opt.gravity[:] = 0.0
 
     def step() -> None:
@@ -100,7 +100,7 @@ def bare_bullet(vehicle: Vehicle, count: int) -> Step:
     """Only PyBullet's step and the calls that read the state."""
     engine = world(BulletWorld, vehicle, count)._engine
     client, bodies = engine.client, engine.bodies
-    if vehicle == "multirotor":
+    if vehicle == "crazyflie":
         pybullet.setGravity(0, 0, 0, physicsClientId=client)
 
     def step() -> None:
@@ -155,13 +155,13 @@ def main() -> None:
     engines = {"PyBullet": (BulletWorld, bare_bullet), "MuJoCo": (MujocoWorld, bare_mujoco)}
     table = Table("robots", "engine", "bare", "ours", "of bare", f"to {RIVAL}", title="Control steps per second")
     installed = importlib.util.find_spec("gym_pybullet_drones") is not None
-    kinds: tuple[Vehicle, ...] = ("multirotor", "rover")
+    kinds: tuple[Vehicle, ...] = ("crazyflie", "rover")
     for vehicle in kinds:
         for count in COUNTS:
             steps: dict[str, Step] = {}
             for name, (kind, bare) in engines.items():
                 steps |= {f"{name}, bare": bare(vehicle, count), name: ours(kind, vehicle, count)}
-            if installed and vehicle == "multirotor":
+            if installed and vehicle == "crazyflie":
                 steps[RIVAL] = rival(count)
             found = medians(steps)
             for name in engines:

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, get_args
 
 from swarm_consensus import __version__, compiled
+from swarm_consensus.cli.calibration import add_calibrate
 from swarm_consensus.cli.coordination import add_coordination
 from swarm_consensus.cli.fleet import add_fleet
 from swarm_consensus.cli.gateway import add_gateway
@@ -40,7 +41,7 @@ from swarm_consensus.cli.system_commands import SystemCommands
 from swarm_consensus.cli.tasks import add_task
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import VIDEO_SIZE, Physics
-from swarm_consensus.utilities.whole_file import naming, replacing
+from swarm_consensus.utilities.whole_file import replacing
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -129,7 +130,7 @@ def build_parser(arguments: Sequence[str] = ()) -> argparse.ArgumentParser:
     add_preflight(subcommands)
     add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds and settings, without ROS"))
     _add_graph(subcommands.add_parser("graph", help="analyse a graph's convergence and Byzantine robustness"))
-    _add_calibrate(subcommands.add_parser("calibrate", help="measure a vehicle's parameters in a short test run"))
+    add_calibrate(subcommands.add_parser("calibrate", help="measure a vehicle's parameters in a short test run"))
     bench = subcommands.add_parser("bench", help="run the benchmarks of a source checkout")
     bench.add_argument("names", nargs="*", metavar="NAME", help="benchmarks to run (default: all)")
     bench.set_defaults(command=_bench)
@@ -180,7 +181,8 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
         "a level of Open-RMF's building.yaml with its places, doors and lanes (alone, or over a Nav2 map), "
-        "GeoJSON, KML, KMZ, GML, a shapefile (.shp or .zip), or a geofence of QGroundControl or Mission Planner. "
+        "GeoJSON, KML, KMZ, GML, a shapefile (.shp or .zip), a geofence of QGroundControl or Mission Planner, "
+        "or a scene: an SDF or URDF world, or a mesh. "
         "The surveys and corridor scans of a QGroundControl plan become tasks for drones, with the plan's speed, "
         "camera and terrain. A Nav2 dock file becomes the section places, "
         "and Crazyswarm2's crazyflies.yaml a world with its Crazyflies."
@@ -222,6 +224,12 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--lane-width", dest="lane_width_m", type=metres, metavar="M", help="greatest width of a lane, m (default: 3)"
     )
+    parser.add_argument("--floor", dest="floor_m", type=float, metavar="Z", help="z of a scene's floor (default: 0)")
+    parser.add_argument(
+        "--clear-height", dest="clear_height_m", type=metres, metavar="M", help="a scene's mapped height (default: 1.8)"
+    )
+    parser.add_argument("--unit", dest="unit_m", type=float, metavar="M", help="length of a mesh's unit, m")
+    parser.add_argument("--up", choices=("y", "z"), help="a mesh's upward axis")
     parser.add_argument("--swath", type=metres, metavar="M", help="survey the map's polygons in lanes of this width, m")
     parser.add_argument("--corridor", type=metres, metavar="M", help="survey the map's lines as corridors this wide, m")
     parser.add_argument("--out", metavar="FILE", help="write the world to this file instead of printing it")
@@ -244,34 +252,6 @@ def _add_graph(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--seed", type=whole(0), default=0, metavar="S", help="seed of start positions (default: 0)")
     parser.set_defaults(command=_graph)
-
-
-def _add_calibrate(parser: argparse.ArgumentParser) -> None:
-    parser.description = (
-        "Fly or drive a vehicle for two to three minutes through its driver's topics, and print its "
-        "parameters for the world file. Exit status: 0 success, 1 measurement failed, 2 bad input, 130 "
-        "interrupted (after the vehicle has stopped)."
-    )
-    parser.add_argument("robot", metavar="ROBOT", help="robot name, which is the namespace of its topics")
-    parser.add_argument("--speed", type=float, required=True, metavar="V", help="top speed in the swarm, m/s")
-    parser.add_argument("--room", type=float, required=True, metavar="L", help="length of the clear test area, m")
-    parser.add_argument("--radius", type=float, required=True, metavar="R", help="centre to outermost tip, m")
-    parser.add_argument("--kind", choices=("multirotor", "rover"), default="multirotor", help="default: multirotor")
-    parser.add_argument(
-        "--stamped",
-        action=argparse.BooleanOptionalAction,
-        default=True,
-        help="cmd_vel is TwistStamped (default) or Twist",
-    )
-    parser.add_argument("--odom", default="odom", metavar="TOPIC", help="odometry topic (default: odom)")
-    centre = "frame at the robot's centre, if odometry describes a sensor (default: base_link or base_footprint)"
-    parser.add_argument("--body-frame", default="", metavar="FRAME", help=centre)
-    parser.add_argument("--cmd-vel", default="cmd_vel", metavar="TOPIC", help="command topic (default: cmd_vel)")
-    parser.add_argument("--sim-time", action="store_true", help="use simulation time from /clock")
-    parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="driver timeout, s (default: 15)")
-    parser.add_argument("--yes", action="store_true", help="start without asking for confirmation")
-    parser.add_argument("--out", metavar="FILE", help="also write the parameters to this file")
-    parser.set_defaults(command=_calibrate)
 
 
 def _run(args: argparse.Namespace) -> int:
@@ -446,6 +426,7 @@ def _import(args: argparse.Namespace) -> int:
         text, notes = imported_crazyflies(Path(args.map))
     else:
         names = "speed_mask speed_type speed_base speed_multiplier route_graph building layer level graph lane_width_m"
+        names += " floor_m clear_height_m unit_m up"
         keys = {name: value for name in names.split() if (value := getattr(args, name)) is not None}
         if pairs := args.reference_points:
             keys["reference_points_m"] = {"rmf": [each[:2] for each in pairs], "robot": [each[2:] for each in pairs]}
@@ -480,36 +461,6 @@ def _graph(args: argparse.Namespace) -> int:
 
     draw = None if args.draw is None else Path(args.draw)
     report(graph, args.graph, terminal(), tolerance=args.tolerance, draw=draw)
-    return SUCCESS
-
-
-def _calibrate(args: argparse.Namespace) -> int:
-    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.vehicles.calibration.plan import Plan, announced, check_file, confirm, written  # noqa: PLC0415
-
-    fields = ("robot", "kind", "speed", "room", "radius", "stamped", "odom", "cmd_vel", "sim_time", "body_frame")
-    plan = Plan(**{name: getattr(args, name) for name in fields})
-    out = None if args.out is None else Path(args.out)
-    if out is not None:
-        check_file(out)
-    check_ros("swarm calibrate")
-    sys.stderr.write(announced(plan))
-    if not args.yes:
-        confirm(sys.stdin)
-    from swarm_consensus.ros.station.calibrator import calibrate  # noqa: PLC0415 - ROS is optional
-
-    def report_step(step: str) -> None:
-        sys.stderr.write(f"{plan.robot} {step}\n")
-
-    ended = calibrate(plan, report_step, args.wait)
-    if ended.data is None:
-        sys.stderr.write(f"swarm: {plan.robot} was not calibrated: {ended.reason}\n")
-        return FAILED
-    section = written(plan, ended.data)
-    sys.stdout.write(section)
-    if out is not None:
-        with naming(out):
-            out.write_text(section, encoding="utf-8")
     return SUCCESS
 
 

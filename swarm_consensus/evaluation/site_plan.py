@@ -21,6 +21,7 @@ from swarm_consensus.scenario.access_points import access_points_of, are_covered
 from swarm_consensus.scenario.checks.paths import half_width
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import Unread, sure
+from swarm_consensus.scenario.surfaces import surfaces_of
 from swarm_consensus.scenario.world import is_temporary, top_of
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.whole_file import naming
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
 
 _SAMPLES = 50_000  # most points along the walls
 _NAMED_ZONES = 120
+_SOLID = "#555555"
 _CELLS = 80  # along each side of the site, for the radio coverage
 _DETOUR = 3.0  # passage widths; two points that are nearer than this along a wall lie in a corner
 
@@ -59,7 +61,8 @@ def narrow_passages(walls: shapely.Geometry, fence: shapely.Polygon, width: floa
 
 
 def _site(axes: Axes, scenario: Scenario) -> None:
-    for draw in (plots.geofence, plots.obstacles, plots.tasks, plots.places, plots.goals, _vehicles, _coverage):
+    layers = plots.geofence, plots.obstacles, _scene, plots.tasks, plots.places, plots.goals, _vehicles, _coverage
+    for draw in layers:
         with suppress(Unread):
             draw(axes, scenario)
     zones = plots.zones(axes, scenario, _NAMED_ZONES)
@@ -70,6 +73,19 @@ def _site(axes: Axes, scenario: Scenario) -> None:
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal", axisbelow=False)
     if labels := (starts if len(starts) <= plots.MOST_ON_MAP else []) + zones:
         label_points(axes, [name for name, _ in labels], np.array([at for _, at in labels]))
+
+
+def _scene(axes: Axes, scenario: Scenario) -> None:
+    """Draw the true geometry of a scene from above, within the outline that the robots have of it."""
+    from matplotlib.collections import PolyCollection  # noqa: PLC0415 - slow to import
+
+    surfaces = surfaces_of(scenario)
+    if not surfaces or scenario.included_map is None:
+        return
+    triangles = np.concatenate([surface.triangles for surface in surfaces])
+    mapped = triangles[triangles[..., 2].min(axis=1) < (scenario.included_map.clear_height_m or np.inf)]
+    axes.add_collection(PolyCollection(list(mapped[..., :2]), color=_SOLID, linewidth=0.3, zorder=1.5), autolim=False)
+    axes.fill([], [], color=_SOLID, label="true geometry")
 
 
 def _coverage(axes: Axes, scenario: Scenario) -> None:

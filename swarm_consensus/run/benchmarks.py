@@ -14,6 +14,7 @@ from swarm_consensus.run.terminal import terminal
 # These rewrite committed files, so they run only when named.
 MADE = {
     "agreement_pictures",
+    "arena_picture",
     "console_screenshots",
     "deliveries_animation",
     "job_pictures",

@@ -43,7 +43,7 @@ def speed_limit(scenario: Scenario, vehicle: str) -> float:
     The preset of a real vehicle states it up to that preset's speed.
     """
     described = scenario.vehicles.get(vehicle)
-    if described is not None and described.braking_m_s2 is not None:
+    if described is not None and described.braking_m_s2 is not None and not described.calibrated_in_simulation:
         return math.inf
     preset = presets().get(vehicle if described is None else described.like or "")
     known = preset.speed if preset is not None and preset.braking < math.inf else 0.0

@@ -11,13 +11,14 @@ from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.extensions import extensions_of
-from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.world import USUAL_HEIGHT
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
     from swarm_consensus.safety.settings.terrain import Terrain
 
+ROVER_CLEAR_HEIGHT = 1.8  # m, below the lintel of a door: a mast or a load may stand above a rover's bounding sphere
 _ROUNDING = 1e-9  # m, so that a body that rests on the ground is not above its resting height
 
 
@@ -40,6 +41,20 @@ def wall_height(scenario: Scenario) -> float:
     """Return the height, m, that rigid bodies and drawings give an obstacle without one. No robot gets above it."""
     drones = [model for model in models_of(scenario) if model.dims == 3]
     return max([USUAL_HEIGHT, *(band_of(scenario)[1] + model.radius for model in drones)])
+
+
+def highest_reach(scenario: Scenario, vehicle: str) -> float:
+    """Return the height above a level floor that a vehicle's body can reach, m."""
+    model, described = model_of(scenario, vehicle), scenario.vehicles.get(vehicle)
+    if described is not None and described.body is not None:
+        return described.body.top
+    return round((scenario.altitude_m[1] if model.dims == 3 else model.height) + model.radius, 6)
+
+
+def clear_height_for(scenario: Scenario) -> float:
+    """Return the height up to which a fleet needs its map to show a scene, m."""
+    reaches = [highest_reach(scenario, entry.vehicle) for entry in scenario.robots]
+    return max([*reaches, *(ROVER_CLEAR_HEIGHT for model in models_of(scenario) if model.dims == 2)], default=0.0)
 
 
 def takeoff_height(scenario: Scenario, model: VehicleModel, start: float) -> float:

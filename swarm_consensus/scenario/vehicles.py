@@ -1,5 +1,6 @@
 """The vehicles section of a world file, and the geodetic origin."""
 
+import math
 import re
 from typing import Annotated, Literal
 
@@ -16,6 +17,7 @@ ScannerName = Literal[
 ]
 FASTEST = 50.0  # m/s
 ErrorBound = Annotated[float, Meta(ge=0.0, le=50.0)]  # m
+Triple = tuple[Number, Number, Number]
 Side = Annotated[float, Meta(ge=0.05, le=10.0)]  # m
 
 
@@ -56,6 +58,45 @@ def attribute_of(key: str) -> str:
     return re.sub("_(m|rad|hz|s)$", "", key)
 
 
+class RoverBody(Strict, frozen=True):
+    """The body that a URDF file gives a rover. Only the program writes this section.
+
+    Its frame has x forward and z up, with its origin on the ground below the middle of the axle.
+    """
+
+    file: str  # the URDF file's path in the original world file
+    hulls_m: tuple[tuple[Triple, ...], ...]  # corners of the convex collision shapes of all links but the wheels
+    mass_kg: Positive  # of those links together
+    mass_centre_m: Triple  # their centre of mass
+    inertia_kg_m2: tuple[Positive, Positive, Positive]  # their moments of inertia about it
+    wheel_radius_m: Positive  # of each driven wheel
+    wheel_width_m: Positive  # of each driven wheel
+    wheel_mass_kg: Positive  # of each driven wheel
+    track_m: Positive  # distance between the wheels
+    torque_n_m: Positive | None = None  # the joints' effort limit; default: the tyres' grip is the limit
+    wheel_speed_rad_s: Positive | None = None  # the joints' velocity limit; default: none
+
+    @property
+    def corners(self) -> list[Triple]:
+        """The corners of the hulls, and those of the wheels as seen from above, m."""
+        side, radius = 0.5 * (self.track_m + self.wheel_width_m), self.wheel_radius_m
+        return [
+            *(corner for hull in self.hulls_m for corner in hull),
+            (radius, side, radius),
+            (0.0, side, 2.0 * radius),
+        ]
+
+    @property
+    def radius(self) -> float:
+        """The greatest horizontal distance from the middle of the axle, m, rounded up to a millimetre."""
+        return math.ceil(1000.0 * max(math.hypot(x, y) for x, y, _ in self.corners)) / 1000.0
+
+    @property
+    def top(self) -> float:
+        """The greatest height, m."""
+        return max(z for _, _, z in self.corners)
+
+
 class Vehicle(Strict, frozen=True):
     """A vehicle model. Omitted fields come from the preset `like`, or else follow from its kind, size and speed."""
 
@@ -76,6 +117,9 @@ class Vehicle(Strict, frozen=True):
     footprint_m: tuple[Side, Side] | None = None  # rover: length and width about its axle, or Nav2's list of corners
     wheel_speed_m_s: Annotated[float, Meta(ge=0.01, le=FASTEST)] | None = None  # rover: top speed of each wheel
     track_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: distance between those wheels
+    calibrated_in_simulation: bool = False  # true: on hardware, its braking still counts as assumed
+    urdf: str | None = None  # rover: a differential drive's URDF file, which gives its size and its simulated body
+    body: RoverBody | None = None  # replaces `urdf` in fleet folders, run folders and flight records
 
 
 class Origin(Strict, frozen=True):

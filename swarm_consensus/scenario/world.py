@@ -113,6 +113,11 @@ class MapFile(Strict, frozen=True):
     building: str = ""  # Open-RMF's building.yaml, which adds its places, doors and lanes to a Nav2 map
     layer: str = ""  # the building's layer that shows the Nav2 map; default: that with its image, or the only one
     reference_points_m: ReferencePoints | None = None  # places the building on the Nav2 map, instead of a layer
+    floor_m: Number = 0.0  # z of the floor in a scene, which is an SDF or URDF world or a mesh
+    # a scene's shapes above this height are not mapped; default: the highest that a robot reaches, for rovers 1.8 m
+    clear_height_m: Positive | None = None
+    unit_m: Positive | None = None  # length of a mesh's unit, such as 0.001; default: as the file states, or else 1
+    up: Literal["y", "z"] | None = None  # a mesh's upward axis; default: as its format or the file states, or else z
 
 
 class IncludedMap(Strict, frozen=True):
@@ -124,6 +129,8 @@ class IncludedMap(Strict, frozen=True):
     notes: list[str] = []  # what was left out of the map, or assumed
     warnings: list[str] = []  # what to repair in the map before real robots use it
     building: str = ""  # the file of `map.building`, relative to `floor_plan`; no robot reads it
+    surfaces: str = ""  # the triangles of a scene, with which PyBullet collides; fleet folders omit them
+    clear_height_m: Positive | None = None  # the scene has shapes above this height, which are not among the obstacles
 
 
 def is_temporary(obstacle: Obstacle) -> bool:
@@ -585,6 +592,11 @@ class Scenario(Strict, frozen=True):
             force_setattr(self, key, convert(given[key], kind))
         if self.control.redundancy == 1 and (self.radio.access_points_m or self.control.separation == "scanner"):
             force_setattr(self, "control", replace(self.control, redundancy=0))
+
+    @property
+    def includes_files(self) -> bool:
+        """Whether its world file may name a map, terrain or a URDF file, so that the text is no complete copy."""
+        return bool(self.included_map or self.terrain) or any(each.body for each in self.vehicles.values())
 
     @property
     def power_faults(self) -> list[Fault]:

@@ -1,4 +1,4 @@
-"""Vehicles with inertia in the rigid-body worlds match their vehicle models."""
+"""Vehicles that state their inertia, in the rigid-body worlds, match their vehicle models."""
 
 from __future__ import annotations
 
@@ -26,8 +26,9 @@ from swarm_consensus.utilities.arrays import Array
 
 ENGINES = pytest.mark.parametrize("physics", [BULLET, MUJOCO])
 
-CRAZYFLIE, COPTER = presets()["crazyflie"], presets()["copter_450"]
-TURTLEBOT, CAR = presets()["turtlebot"], presets()["outdoor_rover"]
+# With another lag than its preset's, a vehicle has no published hardware, and responds as it states.
+CRAZYFLIE, COPTER = replace(presets()["crazyflie"], lag=0.31), presets()["copter_450"]
+TURTLEBOT, CAR = (replace(presets()[name], lag=0.21) for name in ("turtlebot", "outdoor_rover"))
 STILL = [0.0, 0.0, 0.0, 0.0]
 
 

@@ -15,9 +15,11 @@ from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics import airframe, rover
 from swarm_consensus.simulation.physics.airframe import GRAVITY as G
+from swarm_consensus.simulation.physics.driving import Drive
 from swarm_consensus.simulation.physics.multirotor import MultirotorControl
 from swarm_consensus.simulation.physics.rigid import RigidWorld
 
+ROVER = rover.Build()
 UPRIGHT = [0.0, 0.0, 0.0, 1.0]
 
 
@@ -127,13 +129,13 @@ def test_a_rover_turns_on_the_radius_of_its_command(world: Build) -> None:
 
 
 def test_wheel_speeds_are_those_of_the_differential_drive() -> None:
-    left, right = rover.wheel_speeds(0.5, 1.0)
-    assert left == pytest.approx((0.5 - rover.TRACK / 2) / rover.WHEEL_RADIUS)
-    assert right == pytest.approx((0.5 + rover.TRACK / 2) / rover.WHEEL_RADIUS)
-    fast = rover.wheel_speeds(9.0, 30.0)
-    assert max(map(abs, fast)) == pytest.approx(rover.WHEEL_SPEED)
+    left, right = Drive(ROVER, 1 / 240).wheels(0.5, 1.0)
+    assert left == pytest.approx((0.5 - ROVER.track / 2) / ROVER.wheel_radius)
+    assert right == pytest.approx((0.5 + ROVER.track / 2) / ROVER.wheel_radius)
+    fast = Drive(ROVER, 1 / 240).wheels(9.0, 30.0)
+    assert max(map(abs, fast)) == pytest.approx(ROVER.wheel_speed)
     # the curvature is preserved: w / v = 2 (right - left) / (b (left + right))
-    assert 2 * (fast[1] - fast[0]) / (rover.TRACK * sum(fast)) == pytest.approx(30.0 / 9.0)
+    assert 2 * (fast[1] - fast[0]) / (ROVER.track * sum(fast)) == pytest.approx(30.0 / 9.0)
 
 
 def test_a_collision_keeps_momentum(world: Build) -> None:
@@ -149,8 +151,8 @@ def test_a_collision_keeps_momentum(world: Build) -> None:
 
 
 def test_bodies_fit_into_their_bounding_spheres() -> None:
-    wheel = math.hypot(rover.TRACK / 2 + rover.WHEEL_WIDTH / 2, rover.WHEEL_RADIUS, rover.WHEEL_DROP)
-    assert max(math.hypot(*rover.CHASSIS), wheel) <= VEHICLES["rover"].radius
+    wheel = math.hypot(ROVER.track / 2 + ROVER.wheel_width / 2, ROVER.wheel_radius, ROVER.wheel_drop)
+    assert max(math.hypot(*ROVER.chassis), wheel) <= VEHICLES["rover"].radius
     assert math.hypot(airframe.HULL[0], airframe.HULL[1] / 2) <= VEHICLES["multirotor"].radius
 
 
@@ -167,14 +169,14 @@ def test_a_rover_that_drives_into_a_wall_is_one_contact(world: Build) -> None:
     assert here.contacts == []
     drive(here, [[0.5, 0.0, 0.0, 0.0]], 1.5)
     assert [(contact.first, contact.second) for contact in here.contacts] == [("r", "obstacle_0")]
-    assert here.contacts[0].time == pytest.approx((1.0 - rover.CHASSIS[0]) / 0.5, abs=0.3)
+    assert here.contacts[0].time == pytest.approx((1.0 - ROVER.chassis[0]) / 0.5, abs=0.3)
 
 
 def test_a_rover_that_pushes_a_wall_turns_to_it_and_stays_on_its_wheels(world: Build) -> None:
     here = world(car(x=0.3, heading=math.pi / 4), obstacles=(BLOCK,))
     path = drive(here, [[0.5, 0.0, 0.0, 0.0]], 3.0)
     assert path[:, 0, 2].max() < 0.065
-    assert here.truth().position[0, 0] == pytest.approx(1.0 - rover.CHASSIS[0], abs=0.005)
+    assert here.truth().position[0, 0] == pytest.approx(1.0 - ROVER.chassis[0], abs=0.005)
     assert heading_of(here.truth().orientation[0]) == pytest.approx(0.0, abs=0.05)
 
 
@@ -186,7 +188,7 @@ def test_a_rover_pushes_a_stationary_one_at_no_more_than_half_speed(world: Build
 
 
 def test_one_millimetre_apart_is_no_contact(world: Build) -> None:
-    reach = rover.CHASSIS[0]
+    reach = ROVER.chassis[0]
     here = world(
         car("a", x=0.0),
         car("b", x=5.0),
@@ -252,7 +254,7 @@ def test_contact_made_without_power_is_not_counted_at_restart(world: Build) -> N
     drive(here, [[0.6, 0.0, 0.0, 0.0]], 1.5)
     here.set_power(0, on=False)
     drive(here, [STILL], 2.0)
-    assert here.truth().position[0, 0] == pytest.approx(1.0 - rover.CHASSIS[0], abs=0.002)
+    assert here.truth().position[0, 0] == pytest.approx(1.0 - ROVER.chassis[0], abs=0.002)
     here.set_power(0, on=True)
     drive(here, [STILL], 0.5)
     drive(here, [[-0.5, 0.0, 0.0, 0.0]], 0.5)

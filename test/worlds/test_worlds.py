@@ -13,7 +13,8 @@ from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.refit import with_duration
 
 WORLDS = sorted((Path(__file__).parents[2] / "worlds").glob("*.yaml"))
-START_S = 5.0
+LEVEL = [path for path in WORLDS if "\nterrain:" not in path.read_text()]  # rigid-body physics has no terrain
+START_S = 1.5
 BREAKS = {"second_day": {"A12"}}  # assumptions that a world breaks because that is its subject: here, a lost disk
 PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", "overloaded", "run_dry"}
 
@@ -30,7 +31,7 @@ def test_world_meets_its_expectations(path: Path) -> None:
 
 @pytest.mark.release
 @pytest.mark.parametrize("physics", [BULLET])
-@pytest.mark.parametrize("path", WORLDS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", LEVEL, ids=lambda path: path.stem)
 def test_world_meets_its_expectations_with_rigid_body_physics(path: Path, physics: Physics) -> None:
     verdict = judged_run(load(path), 0, physics)
     assert verdict.held, [e for e in verdict.expectations if not e.held]
@@ -39,7 +40,7 @@ def test_world_meets_its_expectations_with_rigid_body_physics(path: Path, physic
 
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", [BULLET])
-@pytest.mark.parametrize("path", WORLDS[:1], ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", LEVEL, ids=lambda path: path.stem)
 def test_world_starts_safely_with_rigid_body_physics(path: Path, physics: Physics) -> None:
     verdict = judged_run(with_duration(load(path), START_S), 0, physics)
     judged = [each for each in verdict.expectations if each.name in PROMISES]

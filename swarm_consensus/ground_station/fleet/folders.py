@@ -43,6 +43,7 @@ from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.migration import DERIVED_SINCE, is_migrated
 from swarm_consensus.scenario.reading.stored import Purpose, purpose_of
 from swarm_consensus.scenario.roster import computer_names, robot_names
+from swarm_consensus.scenario.surfaces import without_surfaces
 from swarm_consensus.scenario.syntax.earlier import read_stored
 from swarm_consensus.scenario.syntax.text import read
 from swarm_consensus.utilities.plugins import MANIFEST, look_in
@@ -99,7 +100,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     path = find_world(world)
     beside = folder_of(path)
     look_in(beside)
-    scenario, floor_plan = with_floor_plan(load(path, moves=True))
+    scenario, floor_plan = with_floor_plan(without_surfaces(load(path, moves=True)))
     if guesses := [*guess_problems(scenario)]:
         raise InputError(f"{world}: {each}" for each in guesses)
     modules = own_modules(scenario, [beside] if (beside / MANIFEST).exists() else [Path.cwd(), beside])
@@ -107,7 +108,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     copies = read_files(modules.files)
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
-    is_complete = whole and not (scenario.included_map or scenario.terrain) and not is_migrated(version_of_world(path))
+    is_complete = whole and not scenario.includes_files and not is_migrated(version_of_world(path))
     text = read_text(path) if is_complete else dump(scenario if whole else as_placed(scenario, robots))
     if not scenario.operators:
         text = text_with_administrator(text, scenario)

@@ -27,6 +27,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, folder_of, load
 from swarm_consensus.scenario.reading.inclusion import with_floor_plan
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.surfaces import without_surfaces
 from swarm_consensus.systems.site_updates.public import ANYBODY, SiteReview, SiteStatus, UpdateProgress, newest_report
 from swarm_consensus.systems.tasks.public import TASKS, TaskState
 from swarm_consensus.utilities.plugins import look_in
@@ -71,7 +72,7 @@ class FleetUpdate:
         self.keys = fleet / GROUND / KEYS
         self._robots = place(self._scenario, np.random.default_rng(0))
         look_in(folder_of(path := find_world(world)))
-        self._wanted, self._floor_plan = with_floor_plan(load(path, moves=True))
+        self._wanted, self._floor_plan = with_floor_plan(without_surfaces(load(path, moves=True)))
         if self._scenario.operators:
             self._wanted = with_administrator(self._wanted)
         self._review(self._scenario, {})

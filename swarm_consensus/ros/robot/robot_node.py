@@ -153,6 +153,7 @@ from swarm_consensus.scenario.models import has_autopilot
 from swarm_consensus.scenario.reading.find import version_of_world
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.reading.migration import is_migrated
+from swarm_consensus.scenario.surfaces import without_surfaces
 from swarm_consensus.vehicles.navigation import NAV2
 
 if TYPE_CHECKING:
@@ -796,9 +797,9 @@ def _serve(params: RobotParameters, given: Mapping[str, Any]) -> None:
 
 def _recorded_agent(params: RobotParameters, scenario: Scenario) -> tuple[Agent, FlightRecorder]:
     recorder = FlightRecorder(RecordFolder(record_folder(params) / f"{params.robot}.flights", params.record_mb * 10**6))
-    is_whole = params.scenario.is_file() and not (scenario.included_map or scenario.terrain)  # a pipe can be read once
+    is_whole = params.scenario.is_file() and not scenario.includes_files  # a pipe can be read once
     is_current = not is_migrated(version_of_world(params.scenario))
-    world = read_text(params.scenario) if is_whole and is_current else dump(scenario)
+    world = read_text(params.scenario) if is_whole and is_current else dump(without_surfaces(scenario))
     signed, modules = params.seal == "identity", module_digests(scenario)
     make = partial(RecordedAgent, sink=recorder, world=world, signed=signed, modules=modules)
     return load_agent(params, scenario, make), recorder

@@ -44,6 +44,7 @@ from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.own_results import may_replace, note_written
 from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.scenario.disks import Disks
+from swarm_consensus.simulation.physics.access import PhysicsEngine
 from swarm_consensus.utilities.plugins import PluginError
 
 if TYPE_CHECKING:
@@ -296,6 +297,24 @@ class Simulation(Replayable):
         self.close()
         self._start(options)
         return self.state
+
+    @property
+    def physics_engine(self) -> PhysicsEngine:
+        """The engine's client and the robots' bodies, for a force, a payload or a camera image.
+
+        The robots learn of what a program does there only through their sensors. A copy of the simulation does not
+        repeat it.
+
+        Raises
+        ------
+        InputError
+            If the physics is kinematic.
+        """
+        from swarm_consensus.simulation.physics.rigid import RigidWorld  # noqa: PLC0415 - most runs are kinematic
+
+        if not isinstance(world := self._engine.world, RigidWorld):
+            raise InputError(["the kinematic world has no physics engine; pass physics='pybullet' or 'mujoco'"])
+        return world.access
 
     @property
     def done(self) -> bool:

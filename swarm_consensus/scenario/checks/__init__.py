@@ -70,6 +70,7 @@ _STAGES: tuple[dict[Callable[[Scenario], Iterator[str]], bool], ...] = (
         _row(CheckRow.SCANNER_MOUNTS): False,
         _row(CheckRow.TERRAIN_SITE): True,
         site.base_problems: True,
+        site.scene_problems: False,
         _row(CheckRow.ZONE_RELATIONS): True,
         plugin_problems: True,
         partial(system_problems, method=lambda system: system.check): True,

@@ -11,7 +11,7 @@ import shapely
 from swarm_consensus.scenario import Obstacle, Pedestrian, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.fields import point_problems, until_problems
 from swarm_consensus.scenario.extensions import CheckRow, row_findings
-from swarm_consensus.scenario.ground import terrain_of
+from swarm_consensus.scenario.ground import highest_reach, terrain_of
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import names_of
@@ -94,6 +94,20 @@ def base_problems(scenario: Scenario) -> Iterator[str]:
         return
     if based := [index for index, each in enumerate(scenario.obstacles) if each.base_m is not None]:
         yield f"obstacles[{based[0]}].base_m is given, but terrain is not; delete it, and add it to height_m"
+
+
+def scene_problems(scenario: Scenario) -> Iterator[str]:
+    """Report a scene with terrain, and a vehicle that can reach the shapes that the map of a scene leaves out."""
+    included = scenario.included_map
+    if included is not None and included.surfaces and scenario.terrain is not None:
+        yield f"terrain is given, but the map {included.file} is a scene, whose floor is level; remove one of them"
+    if included is None or included.clear_height_m is None:
+        return
+    for name in dict.fromkeys(entry.vehicle for entry in scenario.robots):
+        if (reach := highest_reach(scenario, name)) > included.clear_height_m:
+            lower = ", or lower altitude_m" if model_of(scenario, name).dims == 3 else ""
+            repair = f"must be at least {reach:g}, the height that a {name} can reach; raise it{lower}"
+            yield f"map.clear_height_m is {included.clear_height_m:g}, {repair}"
 
 
 def unmapped_problems(scenario: Scenario) -> Iterator[str]:

@@ -32,6 +32,7 @@ _ROVERS = {  # fields that mean nothing for a multirotor, and why
     "footprint_m": "only a rover can be rectangular",
     "wheel_speed_m_s": "only a rover has wheels",
     "track_m": "only a rover has wheels",
+    "body": "only a rover has wheels",
 }
 
 
@@ -40,6 +41,7 @@ def vehicle_problems(scenario: Scenario) -> Iterator[str]:
         yield from sure(_form_problems, f"vehicles.{name}", scenario.vehicles[name], scenario.vehicles)
         yield from sure(_speed_problems, scenario, f"vehicles.{name}", name)
         yield from sure(_creep_problems, scenario, f"vehicles.{name}", name)
+        yield from sure(_body_problems, scenario, f"vehicles.{name}", name)
         yield from sure(_wheel_problems, scenario, f"vehicles.{name}", name)
     for index, entry in enumerate(scenario.robots):
         yield from sure(_name_problems, scenario, f"robots[{index}]", entry)
@@ -94,6 +96,25 @@ def _creep_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
             f"{path}.creep_tracking_m is {model.creep_tracking:g}, must be at most tracking_m {model.tracking:g}, "
             "which holds at every speed; increase tracking_m"
         )
+
+
+def _body_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
+    """Report a stated size that does not contain the body of a URDF file."""
+    body, model = scenario.vehicles[name].body, model_of(scenario, name)
+    if body is None:
+        return
+    corners = np.array(body.corners)
+    extent = 2.0 * np.abs(corners[:, :2]).max(axis=0)
+    if model.footprint is not None and (extent > np.add(model.footprint, _TOLERANCE)).any():
+        least = f"[{rounded_up(extent[0]):g}, {rounded_up(extent[1]):g}]"
+        yield f"{path}.footprint_m is {list(model.footprint)}, must be at least {least} to contain {body.file}"
+    elif model.footprint is None and model.radius < body.radius - 0.001:
+        yield f"{path}.radius_m is {model.radius:g}, must be at least {body.radius:g} to contain {body.file}; remove it"
+    elif any(model_of(scenario, entry.vehicle).dims == 3 for entry in scenario.robots):
+        sphere = float(length(corners - (0.0, 0.0, model.height)).max())
+        if model.radius < sphere - _TOLERANCE:
+            why = f"drones keep clear of a sphere of {model.radius:g} m, out of which {body.file} stands"
+            yield f"{path} shares its world with drones, and {why}; give it radius_m: {rounded_up(sphere):g}"
 
 
 def _wheel_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:

@@ -45,12 +45,20 @@ _IMAGE = re.compile(r"^image[ \t]*:", re.MULTILINE)
 _GML = "http://www.opengis.net/gml"
 _AFTER_COMMA = re.compile(r",\s+")
 _HEAD = 65_536  # characters that identify a format; the YAML file of a Nav2 map has about 150
+MESHES = (".stl", ".obj", ".dae", ".glb")
+_DESCRIPTIONS = (".sdf", ".world", ".urdf", ".xacro")
 _KNOWN = (
     "the YAML file of a Nav2 map, GeoJSON, KML, KMZ, GML, a shapefile, "
-    "a building.yaml of Open-RMF, or a plan or geofence of QGroundControl or Mission Planner"
+    "a building.yaml of Open-RMF, a plan or geofence of QGroundControl or Mission Planner, "
+    f"or a scene whose name ends in {', '.join(_DESCRIPTIONS + MESHES)}"
 )
 _GEOMETRY = re.compile(r'"type"\s*:\s*"(?:Multi)?(?:Polygon|LineString)"')
 _IMAGES = (".pgm", ".pbm", ".ppm", ".pnm", ".png", ".bmp", ".jpg", ".jpeg", ".tif", ".tiff")
+
+
+def is_scene(path: Path) -> bool:
+    """Return whether a map is three-dimensional: an SDF or URDF world, or a mesh."""
+    return path.suffix.lower() in (*_DESCRIPTIONS, *MESHES)
 
 
 def read_geojson(content: dict[str, Any], path: Path) -> Features:

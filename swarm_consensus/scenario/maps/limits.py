@@ -13,6 +13,8 @@ SHAPES = 20_000  # polygons, circles and lines
 CORNERS = 500_000  # of all shapes, or of the outlines in an image, before simplification
 CONTAINERS = 700_000  # JSON arrays and objects: one for each corner, and ten for each shape
 DEPTH = 100  # of XML elements and of GeoJSON collections
+TRIANGLES = 200_000  # of a mesh, and of all shapes of a scene
+FEWER_TRIANGLES = "simplify the meshes, or give the models coarser collision shapes"
 
 
 def at_most(count: int, limit: int, what: str, path: Path, repair: str = "cut the map to your site") -> None:

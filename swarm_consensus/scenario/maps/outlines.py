@@ -13,6 +13,7 @@ from swarm_consensus.scenario.vehicles import Origin
 
 GRID = 0.001  # m, precision of the coordinates in a world file
 NARROW = 0.8  # m, least width of an area in which a rover can start
+AROUND = 0.5  # m, border around a floor plan or a scene, so that its outer walls become obstacles too
 _SPECK = 1e-6  # m²
 _COMPARED = 100  # points whose room is measured
 _SUGGESTED = 3  # areas for which a note gives --inside
@@ -56,6 +57,8 @@ class Outline(NamedTuple):
     band: tuple[float, float] = (-math.inf, math.inf)  # m, lowest and highest altitude that the geofence allows
     unflyable: Sequence[str] = ()  # why the map's mission cannot become tasks
     home: Place | None = None  # of a plan
+    surfaces: str = ""  # the true geometry of a scene, as `IncludedMap` stores it
+    clear_height: float | None = None  # m, above which a scene has shapes that the barriers leave out
 
 
 def grown(area: shapely.Geometry, tolerance: float) -> shapely.Geometry:

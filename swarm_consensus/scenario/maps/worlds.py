@@ -24,11 +24,12 @@ from swarm_consensus.scenario.maps.buildings import building_site
 from swarm_consensus.scenario.maps.drones import Drones
 from swarm_consensus.scenario.maps.entries import MapEntry
 from swarm_consensus.scenario.maps.features import Features
-from swarm_consensus.scenario.maps.formats import read_map, read_mask, read_route_graph
-from swarm_consensus.scenario.maps.geographic import geographic
+from swarm_consensus.scenario.maps.formats import MESHES, is_scene, read_map, read_mask, read_route_graph
+from swarm_consensus.scenario.maps.geographic import geographic, own_fence
 from swarm_consensus.scenario.maps.limits import SHAPES, at_most
 from swarm_consensus.scenario.maps.occupancy import Cells, read_cells, yaw_of
 from swarm_consensus.scenario.maps.outlines import (
+    AROUND,
     GRID,
     NARROW,
     Barrier,
@@ -55,10 +56,10 @@ from swarm_consensus.scenario.vehicles import Origin
 ROOMY = 1.2  # m, free radius that a group of rovers needs; with less, one rover is placed
 SPACING = 0.8  # m, between rovers at the start
 NEAR = (3.0, 15.0)  # m, distances from a given point within which a start is sought, before the whole area
-AROUND = 0.5  # m, solid border around the map, so that its outer walls become obstacles too
 _ROOM = 10.0  # m², least area around [0, 0] that is taken for the inside of a building
 _ANY_ALTITUDE = (-math.inf, math.inf)
 _USUAL_BAND = next(field.default for field in msgspec.structs.fields(Scenario) if field.name == "altitude_m")  # m
+_DRONE_RADIUS = 0.4  # m, of the largest preset
 _BORDER = 0.9  # share of the image's border along which the outside of a building runs
 
 
@@ -111,6 +112,8 @@ def imported(
     site, traffic = _site(spec, origin, swath, is_import=True, corridor=corridor)
     if site.unflyable:
         raise InputError(f"{path}: {problem}" for problem in site.unflyable[:PROBLEMS])
+    if site.clear_height is not None:
+        site = site._replace(band=(-math.inf, round(site.clear_height - _DRONE_RADIUS, 3)))
     bounds, obstacles = _geometry(site, path)
     free = polygons_of(site.fence.difference(shapely.union_all([barrier.shape for barrier in site.barriers])))
     if not free:
@@ -196,6 +199,7 @@ def map_sections(spec: MapFile, origin: Origin | None, own: Mapping[str, Any]) -
     obstacles = [msgspec.structs.replace(each, known=spec.known or each.keep_out) for each in obstacles]
     sections = {"bounds_m": bounds, "obstacles": obstacles, "origin": site.origin}
     sections["floor_plan"] = str(path.absolute()) if site.is_image else ""
+    sections["included_map"] = {"surfaces": site.surfaces, "clear_height_m": site.clear_height}
     unused = ["its surveys are left out; `swarm import` makes tasks of them"] if site.fields else []
     if site.unflyable:
         unused = ["its mission is left out; `swarm import` says why it cannot be flown"]
@@ -242,7 +246,7 @@ def _site(
     corridor: float | None = None,
 ) -> tuple[Outline, MapTraffic]:
     path, traffic = Path(spec.file), MapTraffic()
-    content = read_map(path)
+    content = None if is_scene(path) else read_map(path)
     _check_keys(spec, content)
     if isinstance(content, Features):
         if corridor:
@@ -256,6 +260,12 @@ def _site(
     elif is_import and (origin is not None or swath or corridor):
         option = "--swath" if swath else "--corridor" if corridor else "--origin"
         raise InputError([f"{path}: {option} is for maps in degrees, and this is a floor plan in metres"])
+    elif content is None:
+        from swarm_consensus.scenario.maps.scenes import scene_site  # noqa: PLC0415 - few maps are scenes
+
+        if spec.inside_m and not is_import:
+            raise InputError([f"{path}: --inside has no effect on a scene, whose free areas all stay free; remove it"])
+        site = scene_site(spec, own_fence(bounds, origin))
     elif isinstance(content, MapEntry):
         site = building_site(content, spec, traffic)
     else:
@@ -268,16 +278,19 @@ def _site(
     return site, traffic
 
 
-def _check_keys(spec: MapFile, content: Features | MapEntry | dict[str, Any]) -> None:
-    """Raise `InputError` for a key that would have no effect on this map, or the wrong one."""
+def _check_keys(spec: MapFile, content: Features | MapEntry | dict[str, Any] | None) -> None:
+    """Raise `InputError` for a key that would have no effect on this map, or the wrong one. A scene has no content."""
     is_building, default = isinstance(content, MapEntry) or spec.building, MapFile(spec.file)
     has_lanes = is_building or spec.route_graph or (isinstance(content, Features) and content.graph)
     kind = "a building of Open-RMF" if isinstance(content, MapEntry) else "a map in degrees"
+    kind, is_mesh = "a scene" if content is None else kind, Path(spec.file).suffix.lower() in MESHES
     for keys, applies, why in (
         ("keep_out building", isinstance(content, dict), f"is for Nav2 maps, and this is {kind}"),
         ("level graph", is_building, "is for buildings of Open-RMF, and this is another kind of map; remove it"),
         ("layer reference_points_m", spec.building, "places a building on a Nav2 map; remove it, or pass --building"),
         ("layer", spec.reference_points_m is None, "and --reference-points both place the building; remove one"),
+        ("floor_m clear_height_m", content is None, "is for SDF and URDF worlds and meshes; remove it"),
+        ("unit_m up", is_mesh, "is for a mesh, and this is another kind of map; remove it"),
         ("lane_width_m", has_lanes, "is given, but the map has no lanes; remove it, or pass --route-graph"),
         ("speed_type speed_base speed_multiplier", spec.speed_mask, "is given without a mask; pass --speed-mask"),
     ):

@@ -16,17 +16,21 @@ from typing import Any
 import msgspec
 from msgspec import inspect
 
-from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, Origin, Scenario
+from swarm_consensus.scenario.ground import clear_height_for
 from swarm_consensus.scenario.limits import read_text
 from swarm_consensus.scenario.maps.outlines import MapWarning
 from swarm_consensus.scenario.maps.turned_origin import check_origin
-from swarm_consensus.scenario.syntax.form import problems, spell
+from swarm_consensus.scenario.partly import Unread
+from swarm_consensus.scenario.reading.missing import missing_file
+from swarm_consensus.scenario.syntax.form import problems, valid_part
 from swarm_consensus.scenario.syntax.text import read, write
 
 FLOOR_PLAN = "floor_plan.yaml"
 _BUILDING = "floor_plan.building.yaml"
 _KEYS = {key.removesuffix("_m").replace("_", "-"): f"map.{key}" for key in MapFile.__struct_fields__}
+_FLEET_KEYS = ("robots", "vehicles", "altitude_m", "control")
 _KEYS["origin"] = "origin"
 _OPTION = re.compile(rf"(pass )?--({'|'.join(_KEYS)})(?: ([-+.\de]+|X) ([-+.\de]+|Y)\b| LAT LON)?")
 
@@ -40,7 +44,7 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
     if found:
         raise InputError(found)
     spec = msgspec.convert(given, MapFile)
-    located = _located(spec, folder)
+    located = _with_clear_height(_located(spec, folder), content)
     sound = next(problems(content.get("origin"), inspect.type_info(Origin), ""), None) is None
     try:
         from swarm_consensus.scenario.maps.worlds import map_sections  # noqa: PLC0415 - needs pillow
@@ -54,13 +58,14 @@ def with_map(content: dict[str, Any], given: Any, folder: Path) -> dict[str, Any
     except ModuleNotFoundError:
         raise InputError(["map needs pillow, which is not installed; deploy with `swarm fleet make`"]) from None
     own, walls = content.get("obstacles", []), sections.pop("obstacles")
+    included = sections.pop("included_map")
     added = {key: sections.pop(key) for key in ("zones", "places") if key in sections}
     digest = blake2b(msgspec.json.encode([sections["bounds_m"], walls, *added.values()]), digest_size=8).hexdigest()
     for key, entries in added.items():
         if isinstance(content.get(key, []), list):
             content = content | {key: content.get(key, []) + entries}
     if isinstance(own, list):  # they come first, so that messages count them as the file does
-        included = {"file": spec.file, "digest": digest, "obstacles": [len(own), len(own) + len(walls)]}
+        included |= {"file": spec.file, "digest": digest, "obstacles": [len(own), len(own) + len(walls)]}
         included["notes"] = [_in_keys(note) for note in notes if not isinstance(note, MapWarning)]
         included["warnings"] = [_in_keys(note) for note in notes if isinstance(note, MapWarning)]
         included["building"] = located.building and os.path.abspath(located.building)
@@ -90,6 +95,18 @@ def _located(spec: MapFile, folder: Path) -> MapFile:
     return located
 
 
+def _with_clear_height(spec: MapFile, content: dict[str, Any]) -> MapFile:
+    """Give a scene the clear height that the world's robots need, unless it states one."""
+    from swarm_consensus.scenario.maps.formats import is_scene  # noqa: PLC0415 - a robot's copy has no map
+
+    if spec.clear_height_m is not None or not is_scene(Path(spec.file)):
+        return spec
+    fleet = valid_part({key: content[key] for key in _FLEET_KEYS if key in content})
+    with suppress(Unread):  # other checks report the invalid key
+        return msgspec.structs.replace(spec, clear_height_m=clear_height_for(fleet) or None)
+    return spec
+
+
 def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
     """Return a world that finds its map's image and building beside it, and those of the files that can be read.
 
@@ -109,13 +126,6 @@ def with_floor_plan(scenario: Scenario) -> tuple[Scenario, dict[str, bytes]]:
             files[_BUILDING] = (path.parent / included.building).read_bytes()
             included = msgspec.structs.replace(included, building=_BUILDING)
     return msgspec.structs.replace(scenario, included_map=included), files
-
-
-def missing_file(key: str, name: str, path: Path) -> str:
-    """Return the problem of a `key` whose value `name` leads to a `path` without a file."""
-    beside = sorted(os.listdir(path.parent)) if os.path.isdir(path.parent) and os.access(path.parent, os.R_OK) else []
-    repair = f"put the {'file' if key == 'terrain' else 'map'} there, or give its path relative to the world file"
-    return f"{key} is {spell(name)}, but there is no file {os.path.abspath(path)}; {repair}{nearest(path.name, beside)}"
 
 
 def _in_keys(sentence: str) -> str:

@@ -22,6 +22,7 @@ from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.reading.footprints import convert_footprints
 from swarm_consensus.scenario.reading.migration import migrated, safer_if_new, with_cautious_presets
 from swarm_consensus.scenario.reading.stored import STAMP, Purpose, advise, review, warn
+from swarm_consensus.scenario.reading.urdf_bodies import include_bodies
 from swarm_consensus.scenario.syntax.commas import decimal_commas
 from swarm_consensus.scenario.syntax.degrees import InMetres
 from swarm_consensus.scenario.syntax.earlier import read_stored
@@ -209,7 +210,9 @@ def _draft_of(content: Any, folder: Path) -> _Draft:
     """Include the map and the terrain, convert degrees and places to metres, and check the form of the result."""
     content, problems = take_system_keys(content)
     problems += _take_built_in_keys(content) + convert_footprints(content)
-    unread, map_places = [], range(0)
+    unusable = include_bodies(content, folder)
+    problems += unusable
+    unread, map_places = ["vehicles"] if unusable else [], range(0)
     if isinstance(content, dict) and (given := content.pop("map", None)) is not None:
         from swarm_consensus.scenario.reading.inclusion import with_map  # noqa: PLC0415 - a robot's copy has no map
 
@@ -218,7 +221,7 @@ def _draft_of(content: Any, folder: Path) -> _Draft:
             map_places = range(len(own), len(content.get("places", []))) if isinstance(own, list) else map_places
         except InputError as error:
             problems += error.problems
-            unread = [key for key in ("bounds_m", "origin") if key not in content]
+            unread += [key for key in ("bounds_m", "origin") if key not in content]
             content = {"bounds_m": []} | content
     metres = InMetres(content, "origin" in unread)
     if isinstance(content, dict) and isinstance(content.get("terrain"), str):

@@ -83,7 +83,10 @@ def grown(scenario: Scenario, size: float, pace: float, *, upwards: bool) -> Sce
         battery = msgspec.structs.replace(
             battery, capacity_j=battery.capacity_j * pace, motion_j_m=denoised(battery.motion_j_m * pace / size)
         )
-    larger = msgspec.structs.replace(larger, battery=battery)
+    included = scenario.included_map
+    if included is not None and size != 1.0:  # only the outline of a scene grows
+        included = msgspec.structs.replace(included, surfaces="", clear_height_m=None)
+    larger = msgspec.structs.replace(larger, battery=battery, included_map=included)
     for system in systems_of(scenario):
         larger = guarded(f"system {system.name}", system.scaled)(larger, size, pace)
     return larger

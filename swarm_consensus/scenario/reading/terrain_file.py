@@ -16,7 +16,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.site import fence_problems
 from swarm_consensus.scenario.limits import TERRAIN_BYTES
 from swarm_consensus.scenario.partly import Unread
-from swarm_consensus.scenario.reading.inclusion import missing_file
+from swarm_consensus.scenario.reading.missing import missing_file
 from swarm_consensus.scenario.syntax.form import spell, valid_part
 from swarm_consensus.utilities.geodesy import GeoPlace
 

@@ -2,7 +2,7 @@
 
 Sources: J. Foerster, "System identification of the Crazyflie 2.0 nano quadrocopter", ETH Zurich 2015 (thrust, torque,
 drag); B. Landry, "Planning and control for quadrotor flight through cluttered environments", MIT 2015 (inertia);
-Bitcraze's data sheet (mass, size).
+Bitcraze's data sheet (mass, size). docs/physics.md has the others.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.utilities.arrays import Vector
 
 GRAVITY: Final = 9.81  # m/s^2
+_AIR_DENSITY = 1.225  # kg/m^3
 
 # The default `multirotor`. Its torque-to-thrust ratio is four times that in Bitcraze's firmware, and mass, arm and
 # inertia are those of an older model. Changing them would change every published run that uses this vehicle.
@@ -25,6 +26,7 @@ THRUST = 3.16e-10 * (60.0 / (2.0 * math.pi)) ** 2  # N per (rad/s)^2, of one rot
 TORQUE = 7.94e-12 * (60.0 / (2.0 * math.pi)) ** 2  # N m per (rad/s)^2
 THRUST_TO_WEIGHT = 2.25
 DRAG = (9.1785e-7, 9.1785e-7, 10.311e-7)  # N per m/s and per rad/s of all rotors together, body axes
+ROTOR_RADIUS = 0.02313  # m
 HULL = (0.06, 0.025)  # m, radius and height of the bounding cylinder, rotors included
 
 # A Crazyflie 2.x, with the values in Bitcraze's firmware.
@@ -46,8 +48,19 @@ class Airframe:
     torque: float = TORQUE / THRUST  # m, torque-to-thrust ratio of a rotor
     thrust: float = THRUST  # N per (rad/s)^2, of one rotor
     drag: Vector = DRAG  # N per m/s and per rad/s of all rotors together, body axes
+    rotor_radius: float = ROTOR_RADIUS  # m
     attitude_gain: float = 14.0  # 1/s
     rate_gain: float = 35.0  # 1/s
+
+    @property
+    def side(self) -> float:
+        """Distance from each rotor to the body's axes, m."""
+        return self.arm / math.sqrt(2.0)
+
+    @property
+    def induced_speed(self) -> float:
+        """Speed of the air through the rotors in hover, by momentum theory, m/s."""
+        return math.sqrt(self.mass * GRAVITY / (2.0 * _AIR_DENSITY * 4.0 * math.pi * self.rotor_radius**2))
 
     @property
     def most_thrust(self) -> float:
@@ -56,6 +69,7 @@ class Airframe:
 
 
 DEFAULT = Airframe()
+CRAZYFLIE: Final = Airframe(mass=_MASS, arm=_ARM, inertia=_INERTIA, torque=_TORQUE)
 
 
 def airframe_of(model: VehicleModel) -> Airframe:
@@ -75,6 +89,7 @@ def airframe_of(model: VehicleModel) -> Airframe:
         torque=_TORQUE * size,
         thrust=THRUST * heavier,
         drag=_scaled(DRAG, heavier),
+        rotor_radius=ROTOR_RADIUS * size,
         attitude_gain=DEFAULT.attitude_gain / slower,
         rate_gain=DEFAULT.rate_gain / slower,
     )

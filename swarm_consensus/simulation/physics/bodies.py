@@ -1,8 +1,8 @@
-"""Bodies in PyBullet: multirotors, rovers, obstacles and the ground."""
+"""Bodies in PyBullet: multirotors, obstacles, scenes and the ground."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import numpy as np
@@ -11,18 +11,23 @@ from shapely import Polygon
 from shapely.geometry.polygon import orient
 
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.surfaces import Surface
 from swarm_consensus.simulation.physics.airframe import airframe_of, hull_of
 from swarm_consensus.simulation.physics.looks import FLOOR, KERB, KERB_SIZE, STONE, parts_of, prism
 from swarm_consensus.simulation.physics.rotation import upright
-from swarm_consensus.simulation.physics.rover import build_of
+from swarm_consensus.simulation.physics.rover import Build
 from swarm_consensus.utilities.arrays import Array
 
 _SKIN = 0.5  # friction coefficient of robots; PyBullet multiplies those of a pair
-_SMALLEST = 0.2  # m, least radius of a multirotor in the window: a Crazyflie would be invisible
+WINDOW_RADIUS = 0.2  # m, least radius of a multirotor in the window: a Crazyflie would be invisible
+_PER_BODY = 40_000  # triangles; PyBullet takes at most 131,072 vertices at once
+# Collision groups, beside PyBullet's own. Two bodies collide if each is in the other's mask.
+WHEEL, CHASSIS, ROUGH, SMOOTH = 64, 128, 256, 512
+_STATIC = 2  # PyBullet's group of bodies without mass
 
 
 def _add(client: int, shape: int, seen: int, place: Sequence[float], **other: object) -> int:
-    """Add one body. No body has joints, so PyBullet can use its faster maximal-coordinate solver."""
+    """Add a body without joints, for which PyBullet can use its faster maximal-coordinate solver."""
     return int(
         pybullet.createMultiBody(
             baseCollisionShapeIndex=shape,
@@ -35,10 +40,8 @@ def _add(client: int, shape: int, seen: int, place: Sequence[float], **other: ob
     )
 
 
-def _add_robot(client: int, robot: PlacedRobot, shape: int, seen: int, mass: float, inertia: Sequence[float]) -> int:
-    """Add the body of a robot, without the engine's own damping."""
-    orientation = upright(robot.heading)
-    body = _add(client, shape, seen, robot.rests.tolist(), baseMass=mass, baseOrientation=orientation)
+def set_up_robot(client: int, body: int, mass: float, inertia: Sequence[float]) -> None:
+    """Give a robot's body its inertia and its friction, without the engine's own damping."""
     pybullet.changeDynamics(
         body,
         -1,
@@ -50,11 +53,10 @@ def _add_robot(client: int, robot: PlacedRobot, shape: int, seen: int, mass: flo
         activationState=pybullet.ACTIVATION_STATE_DISABLE_SLEEPING,
         physicsClientId=client,
     )
-    return body
 
 
 def add_ground(client: int) -> tuple[int, int]:
-    """Add two ground planes: a frictionless one for rovers (see `add_rover`) and a rough one for all other bodies."""
+    """Add two ground planes: a frictionless one for the casters of rovers, and a rough one for all else."""
     shape = pybullet.createCollisionShape(pybullet.GEOM_PLANE, physicsClientId=client)
     seen = pybullet.createVisualShape(
         pybullet.GEOM_BOX, halfExtents=[100, 100, 0.001], rgbaColor=[*FLOOR, 1], physicsClientId=client
@@ -62,12 +64,9 @@ def add_ground(client: int) -> tuple[int, int]:
     rough, smooth = _add(client, shape, seen, [0, 0, 0]), _add(client, shape, -1, [0, 0, 0])
     pybullet.changeDynamics(rough, -1, lateralFriction=1.0, physicsClientId=client)
     pybullet.changeDynamics(smooth, -1, lateralFriction=0.0, physicsClientId=client)
+    pybullet.setCollisionFilterGroupMask(rough, -1, ROUGH, ~(SMOOTH | _STATIC), client)
+    pybullet.setCollisionFilterGroupMask(smooth, -1, SMOOTH, CHASSIS, client)
     return rough, smooth
-
-
-def keep_apart(client: int, first: int, second: int) -> None:
-    """Disable collisions between two bodies."""
-    pybullet.setCollisionFilterPair(first, second, -1, -1, 0, physicsClientId=client)
 
 
 def add_wall(client: int, piece: Polygon, height: float) -> int:
@@ -82,6 +81,27 @@ def add_wall(client: int, piece: Polygon, height: float) -> int:
     body = _add(client, shape, seen, [*middle, 0.0])
     pybullet.changeDynamics(body, -1, collisionMargin=0.0, physicsClientId=client)  # a margin would inflate the hull
     return body
+
+
+def add_surface(client: int, surface: Surface) -> Iterator[int]:
+    """Add the triangles of a scene that have one colour, and yield their bodies."""
+    for first in range(0, len(surface.triangles), _PER_BODY):
+        triangles = surface.triangles[first : first + _PER_BODY]
+        normals = np.cross(triangles[:, 1] - triangles[:, 0], triangles[:, 2] - triangles[:, 0])
+        normals /= np.maximum(np.linalg.norm(normals, axis=1, keepdims=True), 1e-300)
+        corners = np.arange(3 * len(triangles)).reshape(-1, 3)
+        mesh = {"vertices": triangles.reshape(-1, 3).tolist(), "physicsClientId": client}
+        shape = pybullet.createCollisionShape(pybullet.GEOM_MESH, indices=corners.ravel().tolist(), **mesh)
+        seen = pybullet.createVisualShape(
+            pybullet.GEOM_MESH,
+            indices=np.hstack((corners, corners[:, ::-1])).ravel().tolist(),  # double-sided
+            normals=normals.repeat(3, axis=0).tolist(),
+            rgbaColor=[*surface.colour, 1],
+            **mesh,
+        )
+        body = _add(client, shape, seen, [0.0, 0.0, 0.0])
+        pybullet.changeDynamics(body, -1, collisionMargin=0.0, physicsClientId=client)
+        yield body
 
 
 def _mesh(faces: Sequence[Array]) -> dict[str, list[Any]]:
@@ -114,10 +134,10 @@ def show_fence(client: int, corners: Array) -> None:
         _add(client, -1, kerb, [*(0.5 * (start + end)), KERB_SIZE], baseOrientation=turned)
 
 
-def _add_looks(client: int, robot: PlacedRobot) -> int:
-    """Add the visual shape of a vehicle, which only the window shows."""
-    size = max(1.0, _SMALLEST / robot.model.radius) if robot.model.dims == 3 else 1.0
-    parts = parts_of(robot.model)
+def add_looks(client: int, robot: PlacedRobot, build: Build | None = None, size: float = 1.0) -> int:
+    """Add the visual shape of a vehicle, `size` times as large as it is. A rover has a `build`."""
+    parts = parts_of(robot.model, build=build)
+    centres = np.array([part.centre for part in parts]) - (0.0 if build is None else build.mass_centre)
     halves = size * np.array([part.half for part in parts])
     return int(
         pybullet.createVisualShapeArray(
@@ -125,7 +145,7 @@ def _add_looks(client: int, robot: PlacedRobot) -> int:
             radii=halves[:, 0].tolist(),
             halfExtents=halves.tolist(),
             lengths=(2.0 * halves[:, 2]).tolist(),
-            visualFramePositions=(size * np.array([part.centre for part in parts])).tolist(),
+            visualFramePositions=(size * centres).tolist(),
             visualFrameOrientations=[part.turn for part in parts],
             rgbaColors=[[*part.colour, 1] for part in parts],
             physicsClientId=client,
@@ -133,38 +153,11 @@ def _add_looks(client: int, robot: PlacedRobot) -> int:
     )
 
 
-def add_multirotor(client: int, robot: PlacedRobot, *, shown: bool = False) -> int:
-    """Add a multirotor as one rigid body with the mass and inertia of its airframe; `shown` is for a window."""
+def add_multirotor(client: int, robot: PlacedRobot, least_radius: float) -> int:
+    """Add a multirotor as one rigid body. It is drawn with at least `least_radius`, m."""
     frame, (radius, height) = airframe_of(robot.model), hull_of(robot.model)
     shape = pybullet.createCollisionShape(pybullet.GEOM_CYLINDER, radius=radius, height=height, physicsClientId=client)
-    return _add_robot(client, robot, shape, _add_looks(client, robot) if shown else -1, frame.mass, frame.inertia)
-
-
-def add_rover(client: int, robot: PlacedRobot, *, shown: bool = False) -> int:
-    """Add a rover as one sliding body of chassis, wheels and casters. `driving` computes the tyre forces."""
-    build = build_of(robot.model)
-    side, low = 0.5 * build.track, -build.wheel_drop
-    floor = low - build.wheel_radius + build.caster_radius + build.caster_lift
-    lying = list(pybullet.getQuaternionFromEuler([-np.pi / 2, 0, 0]))  # a cylinder's axis is its z
-    level = [0.0, 0.0, 0.0, 1.0]
-    kinds = [pybullet.GEOM_BOX, *[pybullet.GEOM_CYLINDER] * 2, *[pybullet.GEOM_SPHERE] * 2]
-    places = [
-        [0, 0, 0],
-        [0, side, low],
-        [0, -side, low],
-        [build.caster_ahead, 0, floor],
-        [-build.caster_ahead, 0, floor],
-    ]
-    turns = [level, lying, lying, level, level]
-    radii = [0.0, *[build.wheel_radius] * 2, *[build.caster_radius] * 2]
-    lengths, boxes = [0.0, *[build.wheel_width] * 2, 0.0, 0.0], [build.chassis] * 5
-    shape = pybullet.createCollisionShapeArray(
-        shapeTypes=kinds,
-        radii=radii,
-        halfExtents=boxes,
-        lengths=lengths,
-        collisionFramePositions=places,
-        collisionFrameOrientations=turns,
-        physicsClientId=client,
-    )
-    return _add_robot(client, robot, shape, _add_looks(client, robot) if shown else -1, build.mass, build.inertia)
+    seen = add_looks(client, robot, size=max(1.0, least_radius / robot.model.radius))
+    body = _add(client, shape, seen, robot.rests.tolist(), baseMass=frame.mass, baseOrientation=upright(robot.heading))
+    set_up_robot(client, body, frame.mass, frame.inertia)
+    return body

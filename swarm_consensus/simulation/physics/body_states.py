@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import math
 
+from swarm_consensus.utilities.arrays import Vector
+
 
 def from_free_joints(places: list[float], speeds: list[float], joints: list[tuple[int, int]]) -> list[list[float]]:
     """Return the states of free bodies from MuJoCo's ``qpos`` (`places`) and ``qvel`` (`speeds`).
@@ -14,19 +16,22 @@ def from_free_joints(places: list[float], speeds: list[float], joints: list[tupl
     found: list[list[float]] = []
     for place, speed in joints:
         w, x, y, z = places[place + 3], places[place + 4], places[place + 5], places[place + 6]
-        a, b, c = speeds[speed + 3], speeds[speed + 4], speeds[speed + 5]
-        p, q, r = 2.0 * (y * c - z * b), 2.0 * (z * a - x * c), 2.0 * (x * b - y * a)
+        a, b, c = _rotated(x, y, z, w, (speeds[speed + 3], speeds[speed + 4], speeds[speed + 5]))
         state = [*places[place : place + 3], x, y, z, w, *speeds[speed : speed + 3]]
-        state += [a + w * p + y * r - z * q, b + w * q + z * p - x * r, c + w * r + x * q - y * p]
+        state += [a, b, c]
         found.append(state)
     return found
 
 
 def from_poses(
-    before: list[list[float]], poses: list[tuple[tuple[float, ...], tuple[float, ...]]], step: float
+    before: list[list[float]],
+    poses: list[tuple[tuple[float, ...], tuple[float, ...]]],
+    centres: list[Vector],
+    step: float,
 ) -> list[list[float]]:
     """Return the states after a physics step of `step` s, from the new positions and quaternions (x, y, z, w).
 
+    The positions are those of the centres of mass, which are at `centres` in the bodies' frames, m.
     The engine integrates with the end-of-step velocities, so finite differences recover them without another query.
     """
     found: list[list[float]] = []
@@ -40,11 +45,19 @@ def from_poses(
         size = math.sqrt(a * a + b * b + c * c)
         rate = 2.0 * math.atan2(size, abs(d)) / (size * step) if size else 0.0
         rate = rate if d >= 0.0 else -rate  # a quaternion and its negative are the same orientation
-        state = [*place, x, y, z, w]
-        state += [(place[0] - old[0]) / step, (place[1] - old[1]) / step, (place[2] - old[2]) / step]
+        dx, dy, dz = _rotated(x, y, z, w, centres[index])
+        east, north, up = place[0] - dx, place[1] - dy, place[2] - dz
+        state = [east, north, up, x, y, z, w, (east - old[0]) / step, (north - old[1]) / step, (up - old[2]) / step]
         state += [rate * a, rate * b, rate * c]
         found.append(state)
     return found
+
+
+def _rotated(x: float, y: float, z: float, w: float, vector: Vector) -> Vector:
+    """Return a vector after the rotation by a quaternion."""
+    a, b, c = vector
+    p, q, r = 2.0 * (y * c - z * b), 2.0 * (z * a - x * c), 2.0 * (x * b - y * a)
+    return a + w * p + y * r - z * q, b + w * q + z * p - x * r, c + w * r + x * q - y * p
 
 
 def farthest(before: list[list[float]], after: list[list[float]]) -> float:
@@ -63,3 +76,11 @@ def lowest(states: list[list[float]], rows: list[int]) -> float:
     for row in rows:
         least = min(least, states[row][2])
     return least
+
+
+def highest(states: list[list[float]], rows: list[int]) -> float:
+    """Return the maximum altitude of the robots in `rows`, m."""
+    most = -math.inf
+    for row in rows:
+        most = max(most, states[row][2])
+    return most

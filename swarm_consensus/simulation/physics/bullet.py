@@ -1,9 +1,9 @@
-"""The PyBullet rigid-body backend, with wheel and rotor forces and the engine's contact detection."""
+"""The PyBullet rigid-body backend, with wheel joints, rotor forces and the engine's contact detection."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import numpy as np
 import shapely
@@ -14,13 +14,15 @@ from swarm_consensus.safety.obstacles import Prism, convex_pieces, decomposed, f
 from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
 from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.surfaces import surfaces_of
 from swarm_consensus.scenario.world import roof_of
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
 from swarm_consensus.simulation.physics.camera import PITCH, Camera
-from swarm_consensus.simulation.physics.driving import Tyres
-from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ, RigidWorld
+from swarm_consensus.simulation.physics.rotation import rotate, upright
+from swarm_consensus.simulation.physics.rotors import Wrench
+from swarm_consensus.simulation.physics.rover import builds_of
 from swarm_consensus.utilities.arrays import Array
 
 FEW = 300  # pieces of a map that is built at once
@@ -29,12 +31,14 @@ try:
     import pybullet
 
     from swarm_consensus.simulation.physics import bodies
+    from swarm_consensus.simulation.physics.bullet_motors import BulletMotors
+    from swarm_consensus.simulation.physics.bullet_rover import add_rover
 except ImportError:
     raise SwarmError(
         "the PyBullet world needs pybullet: pip install pybullet, or use --physics mujoco or kinematic"
     ) from None
 
-_SOLVER_ITERATIONS = 10
+_SOLVER_ITERATIONS = 20  # a rover's speed is then within 1 % of its wheels'
 _REST = [0.0] * 6  # velocities
 _BURIED = -2.0 * LARGEST  # m, base of an obstacle that is absent
 WINDOW = (1024, 768)  # pixels, PyBullet's default
@@ -44,13 +48,15 @@ _WINDOW_VIEW = math.radians(45.0)  # vertical field of view for which the window
 class NearbyWalls:
     """Hands out each convex piece of the solid obstacles once, before a robot can touch it. `radii` are in m.
 
+    The obstacles whose indices are in `outlines` stand for a scene, and are left out.
     PyBullet's time per step grows with every body, even at rest.
     """
 
-    def __init__(self, obstacles: Sequence[Obstacle], radii: Sequence[float]) -> None:
+    def __init__(self, obstacles: Sequence[Obstacle], radii: Sequence[float], outlines: range = range(0)) -> None:
         prisms = [Prism(np.array(obstacle.polygon_m), roof_of(obstacle)) for obstacle in obstacles]
         self._map = decomposed(prisms, np.zeros((0, 2)))
-        self._left = {piece for piece, source in enumerate(self._map.sources) if not obstacles[source].keep_out}
+        solid = {index for index, obstacle in enumerate(obstacles) if not (obstacle.keep_out or index in outlines)}
+        self._left = {piece for piece, source in enumerate(self._map.sources) if source in solid}
         self._is_small = len(self._left) <= FEW
         self._radii = radii
         self._searched = [(math.inf, math.inf)] * len(radii)  # m, where each robot was at its last search
@@ -113,10 +119,15 @@ class BulletEngine:
         self._is_open = True
         if gui:
             show_whole_world(self.client, fence_corners(scenario.bounds_m))
+        builds, least = builds_of(scenario, robots), bodies.WINDOW_RADIUS if gui else 0.0
         self.bodies = [
-            (bodies.add_multirotor if robot.model.dims == 3 else bodies.add_rover)(self.client, robot, shown=gui)
-            for robot in robots
+            add_rover(self.client, robot, builds[row])
+            if row in builds
+            else bodies.add_multirotor(self.client, robot, least)
+            for row, robot in enumerate(robots)
         ]
+        self._motors = BulletMotors(self.client, self.bodies)
+        self._centres = [builds[row].mass_centre if row in builds else (0.0, 0.0, 0.0) for row in range(len(robots))]
         pybullet.stepSimulation(self.client)  # one step at rest without gravity makes PyBullet apply the inertias
         self._set_up()
         grounds = bodies.add_ground(self.client)
@@ -125,14 +136,14 @@ class BulletEngine:
         self._obstacles = list(scenario.obstacles)
         self._wall_height = wall_height(scenario)  # m
         self._absent: set[int] = set()  # obstacles
-        self._walls = NearbyWalls(scenario.obstacles, [robot.model.radius for robot in robots])
+        self._scene = {body for each in surfaces_of(scenario) for body in bodies.add_surface(self.client, each)}
+        self._outlines = range(*scenario.included_map.obstacles) if self._scene and scenario.included_map else range(0)
+        self._outline_tree = shapely.STRtree([Polygon(scenario.obstacles[each].polygon_m) for each in self._outlines])
+        self._walls = NearbyWalls(scenario.obstacles, [robot.model.radius for robot in robots], self._outlines)
         self._add_walls(self._walls.rest() if gui else self._walls.reached([robot.rests.tolist() for robot in robots]))
         self._number.update({body: row for row, body in enumerate(self.bodies)})
-        self.states = [[*place, *orientation, *_REST] for place, orientation in self._poses()]
-        self._tyres = Tyres(robots, 1.0 / PHYSICS_HZ)
-        rovers = [self.bodies[row] for row in self._tyres.rows]
-        for body in self.bodies:
-            bodies.keep_apart(self.client, grounds[0 if body in rovers else 1], body)
+        self.states = [[*robot.rests.tolist(), *upright(robot.heading), *_REST] for robot in robots]
+        rovers = [self.bodies[row] for row in builds]
         self._standing = {pair for body in rovers for ground in grounds for pair in ((ground, body), (body, ground))}
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
@@ -143,28 +154,43 @@ class BulletEngine:
             pybullet.applyExternalForce(body, -1, force, self.states[row][:3], world, client)
             pybullet.applyExternalTorque(body, -1, torque, world, client)
 
-    def drive(self, rows: Sequence[int], speeds: Sequence[tuple[float, float]], torques: Sequence[float]) -> None:
+    def drive(self, motors: Iterable[tuple[int, float, float, float]]) -> None:
         """Set the wheel motors of rovers."""
-        self._tyres.drive(rows, speeds, torques)
+        self._motors.drive(motors)
 
     def advance(self) -> None:
         """Advance one physics step."""
         self._add_walls(self._walls.reached(self.states))
-        if self._tyres.rows:
-            self.push(self._tyres.rows, self._tyres.wrenches(self.states))
+        self._motors.hold_stopped(self.states)
         pybullet.stepSimulation(self.client)
-        self.states = from_poses(self.states, self._poses(), 1.0 / PHYSICS_HZ)
+        self.states = from_poses(self.states, self._poses(), self._centres, 1.0 / PHYSICS_HZ)
 
     def near(self) -> Iterator[tuple[int, int, float]]:
         """Yield pairs that touch or are about to; see `BodyEngine.near`."""
         for contact in pybullet.getContactPoints(physicsClientId=self.client):
-            if (contact[1], contact[2]) not in self._standing:
-                first, second = self._number[contact[1]], self._number[contact[2]]
-                yield min(first, second), max(first, second), contact[8]
+            if (contact[1], contact[2]) in self._standing:
+                continue
+            first, second = sorted([self._number_at(body, contact[5]) for body in contact[1:3]])
+            if 0 <= first < len(self.bodies):
+                yield first, second, contact[8]
+
+    def _number_at(self, body: int, point: Sequence[float]) -> int:
+        """Return the number of a body that is touched at a point, m; -1 for one that a program has added.
+
+        A scene counts as the obstacle of its outline that is nearest, and without any as the ground.
+        """
+        if body not in self._scene:
+            return self._number.get(body, -1)
+        nearest = self._outline_tree.nearest(shapely.Point(point[:2]))
+        return len(self.bodies) + (0 if nearest is None else 1 + self._outlines[nearest])
 
     def put(self, robot: int, place: Sequence[float], orientation: Sequence[float]) -> None:
         """Reset a robot to a pose, at rest."""
-        pybullet.resetBasePositionAndOrientation(self.bodies[robot], place, orientation, physicsClientId=self.client)
+        centre = place + rotate(np.array([orientation]), np.array([self._centres[robot]]))[0]
+        pybullet.resetBasePositionAndOrientation(self.bodies[robot], centre, orientation, physicsClientId=self.client)
+        for wheel in range(pybullet.getNumJoints(self.bodies[robot], self.client)):
+            angle = pybullet.getJointState(self.bodies[robot], wheel, self.client)[0]
+            pybullet.resetJointState(self.bodies[robot], wheel, angle, 0.0, self.client)
         self.states = [*self.states]
         self.states[robot] = [*place, *orientation, *_REST]
 
@@ -206,6 +232,7 @@ class BulletEngine:
             fixedTimeStep=1.0 / PHYSICS_HZ,
             numSolverIterations=_SOLVER_ITERATIONS,
             deterministicOverlappingPairs=1,
+            collisionFilterMode=0,  # both masks must allow a collision
             useSplitImpulse=0,  # split impulses would move bodies without a matching velocity
             physicsClientId=self.client,
         )

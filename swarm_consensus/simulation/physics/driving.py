@@ -1,124 +1,100 @@
-"""Wheel speed control for rovers in a rigid-body world, and a tyre model for engines without wheel joints.
-
-In each physics step a wheel applies the longitudinal and lateral force that rolling without slip requires, limited by
-motor torque and tyre grip. This is much faster than having the engine solve wheel joints and tyre contacts.
-"""
+"""The drive controllers of the rovers in a rigid-body world, which turn commands into wheel speeds."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import RoverResponse
-from swarm_consensus.simulation.physics.multirotor import Wrench
-from swarm_consensus.simulation.physics.rover import build_of
+from swarm_consensus.simulation.physics.multirotor import within
 
 if TYPE_CHECKING:
+    from swarm_consensus.safety.vehicle import VehicleModel
     from swarm_consensus.scenario.placement import PlacedRobot
+    from swarm_consensus.simulation.physics.rover import Build
 
-GRIP: Final = 1.0  # tyre-ground friction coefficient
-_UPRIGHT: Final = 0.9  # cosine of the largest tilt at which a rover is still on its wheels
-_OFF: Final = 2.0  # the wheels leave the ground at this multiple of the caster clearance above the resting height
+_STANDING: Final = 1e-5  # m/s and rad/s, below which a response has died away
 
 
-class TrailingRovers:
-    """Motor controllers that give the rovers in `rows` the stopping distances of their vehicle models.
+class Drive:
+    """A differential drive controller with the acceleration limits of its build. `step` is the physics step, s."""
 
-    `robots` is the whole roster, and `step` the physics step, s.
-    """
-
-    def __init__(self, rows: list[int], robots: Sequence[PlacedRobot], step: float) -> None:
-        builds = [build_of(robots[row].model) for row in rows]
-        self.rows = rows
-        self.torques: list[float] = [build.torque for build in builds]  # N m, maximum per motor
+    def __init__(self, build: Build, step: float) -> None:
+        self.torque: float = build.torque  # N m, maximum per motor
+        self.friction: float = build.gear_friction  # N m
+        self._radius: float = build.wheel_radius
+        self._half: float = 0.5 * build.track
+        self._fastest: float = build.wheel_speed
         self._step = step
+        self._most_forward: float = step * build.acceleration[0]  # m/s, change in one step
+        self._most_turn: float = step * build.acceleration[1]  # rad/s
+        self._forward = 0.0  # m/s
+        self._turn = 0.0  # rad/s
+
+    def wheels(self, forward: float, turn: float) -> tuple[float, float]:
+        """Advance one step with a command, m/s and rad/s, and return the left and right wheel speed, rad/s.
+
+        If a wheel exceeds its limit, both are scaled equally to preserve the curvature.
+        """
+        forward, turn = self._limited(forward, turn)
+        left, right = (forward - self._half * turn) / self._radius, (forward + self._half * turn) / self._radius
+        share = min(1.0, self._fastest / max(abs(left), abs(right), 1e-9))
+        return share * left, share * right
+
+    def _limited(self, forward: float, turn: float) -> tuple[float, float]:
+        self._forward += within(forward - self._forward, self._most_forward)
+        self._turn += within(turn - self._turn, self._most_turn)
+        return self._forward, self._turn
+
+
+class StatedDrive(Drive):
+    """A drive that has the lag and the braking of a vehicle model, for a rover of which nothing else is known."""
+
+    def __init__(self, build: Build, step: float, model: VehicleModel) -> None:
+        super().__init__(build, step)
+        self._response = RoverResponse(model, step)
+
+    def _limited(self, forward: float, turn: float) -> tuple[float, float]:
+        way, angle = self._response.advance(forward, turn)
+        forward, turn = way / self._step, angle / self._step
+        return (0.0, 0.0) if abs(forward) + abs(turn) < _STANDING else (forward, turn)
+
+
+class Drives:
+    """The drives of all rovers. `builds` are by robot index, and `step` is the physics step, s."""
+
+    def __init__(self, robots: Sequence[PlacedRobot], builds: dict[int, Build], step: float) -> None:
+        self.rows = list(builds)  # robot indices of the rovers
         self._robots = robots
-        self._responses = [RoverResponse(robots[row].model, step) for row in rows]
-        self._wheels: list[float] = [build.wheel_radius for build in builds]
-        self._halves: list[float] = [0.5 * build.track for build in builds]
+        self._builds = builds
+        self._step = step
+        self._drives = [self._drive(row) for row in self.rows]
+        self._motors = [(0.0, 0.0, 0.0) for _ in self.rows]  # as last returned
+
+    def _drive(self, robot: int) -> Drive:
+        build, model = self._builds[robot], self._robots[robot].model
+        if model.trails and not build.is_described:
+            return StatedDrive(build, self._step, model)
+        return Drive(build, self._step)
 
     def renew(self, robot: int) -> None:
         """Replace a robot's controller with one that is at rest."""
-        self._responses[self.rows.index(robot)] = RoverResponse(self._robots[robot].model, self._step)
+        self._drives[self.rows.index(robot)] = self._drive(robot)
 
-    def wheels(self, commands: list[list[float]]) -> list[tuple[float, float]]:
-        """Advance one physics step, and return each rover's left and right wheel speed, rad/s.
+    def changes(self, commands: list[list[float]], power: list[bool]) -> list[tuple[int, float, float, float]]:
+        """Advance one step, and return the motors that change; see `BodyEngine.drive`.
 
-        `commands` are those of all robots, as for `World.step`.
+        `commands` (see `World.step`) and `power` cover all robots. Only gear friction brakes wheels without power.
         """
-        found: list[tuple[float, float]] = []
+        found: list[tuple[int, float, float, float]] = []
         for index, row in enumerate(self.rows):
-            command = commands[row]
-            forward, turn = self._responses[index].advance(command[0], command[3])
-            aside, radius = self._halves[index] * turn, self._step * self._wheels[index]
-            found.append(((forward - aside) / radius, (forward + aside) / radius))
+            drive, command = self._drives[index], commands[row]
+            left, right, torque = 0.0, 0.0, drive.friction
+            if power[row]:
+                left, right = drive.wheels(command[0], command[3])
+                torque = drive.torque
+            old = self._motors[index]
+            if left != old[0] or right != old[1] or torque != old[2]:
+                self._motors[index] = (left, right, torque)
+                found.append((row, left, right, torque))
         return found
-
-
-class Tyre:
-    """The pair of driven wheels of one rover. `step` is the physics step, s."""
-
-    def __init__(self, robot: PlacedRobot, step: float) -> None:
-        build = build_of(robot.model)
-        self.left = self.right = 0.0  # rad/s, commanded wheel speeds
-        self.torque = 0.0  # N m, maximum per motor
-        self._step = step
-        self._mass: float = build.mass
-        self._inertia: float = build.inertia[2]
-        self._radius: float = build.wheel_radius
-        self._track: float = build.track
-        self._rest: float = robot.model.height
-        self._off: float = self._rest + _OFF * build.caster_lift  # m
-        self._grip = 0.5 * GRIP * build.mass * GRAVITY  # N per wheel: the two wheels carry the whole weight
-        self._eased = GRIP * self._rest / build.caster_ahead  # grip lost to a caster per newton of traction
-
-    def wrench(self, state: list[float]) -> Wrench:
-        """Return the ground's force and torque on the rover for one physics step; see `BodyEngine.states`."""
-        x, y, z, w = state[3], state[4], state[5], state[6]
-        tipped = 1.0 - 2.0 * (x * x + y * y) < _UPRIGHT
-        if state[2] > (self._track if tipped else self._off):
-            return (0.0, 0.0, 0.0), (0.0, 0.0, 0.0)
-        c, s = 1.0 - 2.0 * (y * y + z * z), 2.0 * (x * y + z * w)  # heading; undefined if the nose is vertical
-        size = math.sqrt(c * c + s * s)
-        c, s = (c / size, s / size) if size > 0.0 else (1.0, 0.0)
-        left, right, most = self._radius * self.left, self._radius * self.right, self.torque / self._radius
-        if tipped:  # tipped over: sliding friction only
-            left, right, most = 0.0, 0.0, self._grip
-        speed, turn = 0.5 * (left + right), (right - left) / self._track
-        heavy = self._mass / self._step
-        ahead = heavy * (speed - c * state[7] - s * state[8])
-        aside = heavy * (0.5 * self._step * turn * speed + s * state[7] - c * state[8])  # on an arc, not its tangent
-        twist = self._inertia / self._step * (turn - state[12]) / self._track
-        one = self._limited(0.5 * ahead - twist, 0.5 * aside, most)
-        other = self._limited(0.5 * ahead + twist, 0.5 * aside, most)
-        ahead, aside = one[0] + other[0], one[1] + other[1]
-        east, north = c * ahead - s * aside, s * ahead + c * aside
-        return (east, north, 0.0), (self._rest * north, -self._rest * east, 0.5 * self._track * (other[0] - one[0]))
-
-    def _limited(self, ahead: float, aside: float, most: float) -> tuple[float, float]:
-        """Limit a wheel's longitudinal and lateral force to its motor torque and grip, N."""
-        ahead = min(max(ahead, -most), most)
-        asked = math.sqrt(ahead * ahead + aside * aside) + self._eased * abs(ahead)
-        share = self._grip / max(asked, self._grip)
-        return share * ahead, share * aside
-
-
-class Tyres:
-    """The tyre models of all rovers in the roster. `step` is the physics step, s."""
-
-    def __init__(self, robots: Sequence[PlacedRobot], step: float) -> None:
-        self.rows = [row for row, robot in enumerate(robots) if robot.model.dims == 2]  # robot indices of the rovers
-        self._of = {row: Tyre(robots[row], step) for row in self.rows}
-
-    def drive(self, rows: Sequence[int], speeds: Sequence[tuple[float, float]], torques: Sequence[float]) -> None:
-        """Set the motors of some rovers; see `BodyEngine.drive`."""
-        for index, row in enumerate(rows):
-            tyre = self._of[row]
-            tyre.left, tyre.right = speeds[index]
-            tyre.torque = torques[index]
-
-    def wrenches(self, states: list[list[float]]) -> list[Wrench]:
-        """Return the ground's wrench on each rover for one physics step, given the states of all robots."""
-        return [self._of[row].wrench(states[row]) for row in self.rows]

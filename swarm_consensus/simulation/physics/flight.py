@@ -1,4 +1,4 @@
-"""The flight controllers and wind forces of all multirotors in a rigid-body world."""
+"""The flight controllers and the forces of the air on all multirotors in a rigid-body world."""
 
 from __future__ import annotations
 
@@ -6,9 +6,13 @@ import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from swarm_consensus.simulation.physics.air import Air
 from swarm_consensus.simulation.physics.airframe import GRAVITY, airframe_of
+from swarm_consensus.simulation.physics.crazyflie import CrazyflieControl
+from swarm_consensus.simulation.physics.hardware import hardware_of
 from swarm_consensus.simulation.physics.inertia import Response
-from swarm_consensus.simulation.physics.multirotor import MultirotorControl, Wrench, tilted
+from swarm_consensus.simulation.physics.multirotor import MultirotorControl, tilted
+from swarm_consensus.simulation.physics.rotors import Wrench
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 
 if TYPE_CHECKING:
@@ -43,8 +47,8 @@ class TrailingControl(MultirotorControl):
         self._hold = position_gain(self._gain)
         self._gap: Vector = (0.0, 0.0, 0.0)
         self._most_gap: float = model.speed  # m, one second of travel: anti-windup if a wall blocks the body
-        hover = 4.0 * math.sqrt(self._mass * GRAVITY / 4.0 / self._thrust)  # rad/s, of all rotors together
-        dx, dy, dz = self._drag
+        hover = 4.0 * math.sqrt(self._mass * GRAVITY / 4.0 / frame.thrust)  # rad/s, of all rotors together
+        dx, dy, dz = frame.drag
         self._lost: Vector = (hover / self._mass * dx, hover / self._mass * dy, hover / self._mass * dz)  # 1/s, by drag
 
     def _acceleration(self, x: float, y: float, z: float) -> Vector:
@@ -80,6 +84,7 @@ class Autopilots:
         self._wind = wind
         self._robots = robots
         self._step = step
+        self.air = Air(self.rows, [airframe_of(robots[row].model) for row in self.rows])
         for row in self.rows:
             model = robots[row].model
             self._controls.append(self._control(row, robots[row].heading))
@@ -87,6 +92,8 @@ class Autopilots:
 
     def _control(self, robot: int, heading: float) -> MultirotorControl:
         model = self._robots[robot].model
+        if hardware_of(model):
+            return CrazyflieControl(heading, self._step)
         if model.trails:
             return TrailingControl(heading, self._step, airframe_of(model), model)
         return MultirotorControl(heading, self._step, airframe_of(model))
@@ -101,10 +108,6 @@ class Autopilots:
             forward, left, up, turn = commands[row]
             self._controls[index].command(forward, left, up, turn)
 
-    def reset(self, robot: int, heading: float) -> None:
-        """Reset a robot's controller after a crash."""
-        self._controls[self.rows.index(robot)].reset(heading)
-
     def wrenches(self, states: list[list[float]], power: list[bool], time: float) -> list[Wrench]:
         """Return the wrench on each multirotor for the physics step at `time`, s.
 
@@ -115,7 +118,9 @@ class Autopilots:
         for index, row in enumerate(self.rows):
             force, torque = (0.0, 0.0, 0.0), (0.0, 0.0, 0.0)
             if power[row]:
-                force, torque = self._controls[index].wrench(states[row])
+                control = self._controls[index]
+                self.air.act_on(index, control.rotors, states, power)
+                force, torque = control.wrench(states[row])
             mass = self._blown[index]
             if mass:
                 x, y, z = force

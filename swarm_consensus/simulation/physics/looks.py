@@ -10,7 +10,7 @@ import numpy as np
 
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.simulation.physics.rotation import rotate, upright
-from swarm_consensus.simulation.physics.rover import build_of
+from swarm_consensus.simulation.physics.rover import Build, build_of
 from swarm_consensus.utilities.arrays import Array
 
 Rgb: TypeAlias = tuple[float, float, float]  # red, green and blue, from 0 to 1
@@ -56,11 +56,11 @@ def prism(corners: Array, low: float, high: float) -> list[Array]:
     return [*sides, np.column_stack((corners, np.full(len(corners), high)))]
 
 
-def parts_of(model: VehicleModel, colour: Rgb | None = None) -> list[VisiblePart]:
-    """Return the parts of a vehicle. `colour` replaces the usual one of its kind."""
+def parts_of(model: VehicleModel, colour: Rgb | None = None, build: Build | None = None) -> list[VisiblePart]:
+    """Return the parts of a vehicle. `colour` and a rover's `build` replace the usual ones."""
     if model.dims == 3:
         return _multirotor(model.radius, colour or BLUE)
-    return _rover(model, colour or ORANGE)
+    return _rover(build or build_of(model), colour or ORANGE)
 
 
 def _multirotor(radius: float, colour: Rgb) -> list[VisiblePart]:
@@ -81,9 +81,8 @@ def _multirotor(radius: float, colour: Rgb) -> list[VisiblePart]:
     return parts
 
 
-def _rover(model: VehicleModel, colour: Rgb) -> list[VisiblePart]:
+def _rover(build: Build, colour: Rgb) -> list[VisiblePart]:
     """Return a chassis between two wheels, with a white arrowhead that points forward."""
-    build = build_of(model)
     long, wide, high = build.chassis
     wheel = (build.wheel_radius, build.wheel_radius, build.wheel_width)
     stroke = 0.5 * min(long, wide)  # m, half the length of each stroke of the arrowhead

@@ -19,10 +19,11 @@ from swarm_consensus.scenario.ground import wall_height
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import GRAVITY, airframe_of, hull_of
 from swarm_consensus.simulation.physics.rotation import upright
-from swarm_consensus.simulation.physics.rover import build_of
+from swarm_consensus.simulation.physics.rover import GRIP, Build, builds_of
+from swarm_consensus.utilities.arrays import Vector
 
 _GAP = 0.01  # m, around each body: pairs closer than twice this are listed as near contacts
-_FLOOR, _TYRE, _SKIN = 0.5, 1.0, 0.25  # friction coefficients of ground, wheels and all other shapes
+_FLOOR, _SKIN = 0.5, 0.25  # friction coefficients of the ground, and of all shapes but tyres
 _LYING = [np.sqrt(0.5), np.sqrt(0.5), 0.0, 0.0]  # rotates a cylinder's z axis onto the rover's y axis
 _GEARED = 0.25  # reflected motor inertia, as a fraction of the inertia of half the rover about the wheel
 _GAIN = 0.5  # fraction of the deadbeat gain of a freely spinning wheel
@@ -52,11 +53,15 @@ def build(scenario: Scenario, robots: Sequence[PlacedRobot], step: float) -> Mod
     highest = wall_height(scenario)
     for index, obstacle in enumerate(scenario.obstacles):
         standing += [len(robots) + 1 + index] * _add_obstacle(spec, obstacle, index, obstacle.height_m or highest)
-    added = []
-    for robot in robots:
+    added, builds = [], builds_of(scenario, robots)
+    for row, robot in enumerate(robots):
         body = world.add_body(pos=robot.rests.tolist(), quat=np.roll(upright(robot.heading), 1).tolist())
         body.add_freejoint()
-        (_shape_multirotor if robot.model.dims == 3 else _shape_rover)(spec, body, robot, step)
+        if row in builds:
+            _shape_chassis(spec, body, builds[row])
+            _add_wheels(spec, body, builds[row], step)
+        else:
+            _shape_multirotor(body, robot)
         added.append(body)
     compiled = spec.compile()
     bodies = np.array([body.id for body in added])
@@ -87,33 +92,38 @@ def _add_obstacle(spec: mujoco.MjSpec, obstacle: Obstacle, index: int, height: f
     return len(pieces)
 
 
-def _shape_multirotor(_: mujoco.MjSpec, body: mujoco.MjsBody, robot: PlacedRobot, _step: float) -> None:
+def _shape_multirotor(body: mujoco.MjsBody, robot: PlacedRobot) -> None:
     """Give a body the mass, the inertia and the hull of a multirotor."""
     frame, (radius, height) = airframe_of(robot.model), hull_of(robot.model)
-    body.mass, body.inertia, body.explicitinertial = frame.mass, frame.inertia, True
-    body.ipos, body.iquat = [0.0, 0.0, 0.0], [1.0, 0.0, 0.0, 0.0]
+    _set_inertia(body, frame.mass, (0.0, 0.0, 0.0), frame.inertia)
     body.add_geom(type=mujoco.mjtGeom.mjGEOM_CYLINDER, size=[radius, 0.5 * height, 0.0])
 
 
-def _shape_rover(spec: mujoco.MjSpec, body: mujoco.MjsBody, robot: PlacedRobot, step: float) -> None:
-    """Make a body a rover: chassis, two casters without friction, two wheels with motors."""
-    made = build_of(robot.model)
-    body.add_geom(type=mujoco.mjtGeom.mjGEOM_BOX, size=made.chassis, mass=made.chassis_mass)
-    low = made.caster_radius + made.caster_lift - made.wheel_drop - made.wheel_radius
-    for ahead in (made.caster_ahead, -made.caster_ahead):
-        body.add_geom(
-            type=mujoco.mjtGeom.mjGEOM_SPHERE,
-            size=[made.caster_radius, 0.0, 0.0],
-            pos=[ahead, 0.0, low],
-            mass=made.caster_mass,
-            condim=1,
-            priority=1,
-        )
-    half = 0.5 * (made.chassis_mass + 2.0 * (made.caster_mass + made.wheel_mass))
+def _set_inertia(body: mujoco.MjsBody, mass: float, centre: Vector, inertia: Vector) -> None:
+    body.mass, body.inertia, body.explicitinertial = mass, inertia, True
+    body.ipos, body.iquat = centre, [1.0, 0.0, 0.0, 0.0]
+
+
+def _shape_chassis(spec: mujoco.MjSpec, body: mujoco.MjsBody, made: Build) -> None:
+    """Give a body the inertia and the shapes of a rover's chassis. Those that may touch the ground have no friction."""
+    _set_inertia(body, made.chassis_mass, made.mass_centre, made.inertia)
+    sliding = {"condim": 1, "priority": 1}
+    for hull in made.hulls:
+        mesh = spec.add_mesh(name=f"hull {len(spec.meshes)}", uservert=np.ravel(hull).tolist())
+        body.add_geom(type=mujoco.mjtGeom.mjGEOM_MESH, meshname=mesh.name, **sliding)
+    if not made.hulls:
+        body.add_geom(type=mujoco.mjtGeom.mjGEOM_BOX, size=made.chassis)
+    for centre in made.casters:
+        body.add_geom(type=mujoco.mjtGeom.mjGEOM_SPHERE, size=[made.caster_radius, 0.0, 0.0], pos=centre, **sliding)
+
+
+def _add_wheels(spec: mujoco.MjSpec, body: mujoco.MjsBody, made: Build, step: float) -> None:
+    """Give a rover's body two wheels with motors."""
+    half = 0.5 * made.mass
     motor = _GEARED * half * made.wheel_radius**2  # kg m^2
     gain = _GAIN * (motor + 0.4 * made.wheel_mass * made.wheel_radius**2) / step  # N m s
-    for name, side in (("left", 0.5 * made.track), ("right", -0.5 * made.track)):
-        wheel = body.add_body(pos=[0.0, side, -made.wheel_drop])
+    for name, centre in zip(("left", "right"), made.wheels, strict=True):
+        wheel = body.add_body(pos=centre)
         joint = f"{name} {len(spec.joints)}"
         wheel.add_joint(name=joint, type=mujoco.mjtJoint.mjJNT_HINGE, axis=[0.0, 1.0, 0.0], armature=motor)
         wheel.add_geom(
@@ -121,7 +131,7 @@ def _shape_rover(spec: mujoco.MjSpec, body: mujoco.MjsBody, robot: PlacedRobot, 
             size=[made.wheel_radius, made.wheel_radius, 0.5 * made.wheel_width],
             quat=_LYING,
             mass=made.wheel_mass,
-            friction=_rubs(_TYRE),
+            friction=_rubs(GRIP),
         )
         control = spec.add_actuator(trntype=mujoco.mjtTrn.mjTRN_JOINT, target=joint)
         control.set_to_velocity(kv=gain)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import numpy as np
 from msgspec import structs
@@ -12,8 +12,8 @@ from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.body_states import from_free_joints
 from swarm_consensus.simulation.physics.mujoco_motors import WheelMotors
-from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ, RigidWorld
+from swarm_consensus.simulation.physics.rotors import Wrench
 
 _OLDEST = 4  # major version
 
@@ -54,7 +54,13 @@ class MujocoEngine:
         joints = self.model.body_jntadr[self._bodies]
         begins = np.stack((self.model.jnt_qposadr[joints], self.model.jnt_dofadr[joints]), axis=-1)
         self._joints = [(place, speed) for place, speed in begins.tolist()]
+        self.bodies: list[int] = self._bodies.tolist()
         self._update_states()
+
+    @property
+    def client(self) -> MujocoEngine:
+        """The engine itself, since its `model` and `data` are replaced when an obstacle is added."""
+        return self
 
     def _build(self, scenario: Scenario) -> None:
         model = build(scenario, self._robots, 1.0 / PHYSICS_HZ)
@@ -63,16 +69,17 @@ class MujocoEngine:
         self._owners: list[int] = model.owners.tolist()
         self._wheels: list[list[int]] = model.wheels.tolist()
         self._places, self._speeds = self.data.qpos, self.data.qvel  # views of MuJoCo's memory
+        self._forces = self.data.xfrc_applied
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
         """Apply forces and torques during the next step."""
         acting = [number for force, torque in wrenches for number in (*force, *torque)]
-        self.data.xfrc_applied[self._bodies[rows]] = np.array(acting).reshape(-1, 6)
+        self._forces[self._bodies[rows]] = np.array(acting).reshape(-1, 6)
 
-    def drive(self, rows: Sequence[int], speeds: Sequence[tuple[float, float]], torques: Sequence[float]) -> None:
+    def drive(self, motors: Iterable[tuple[int, float, float, float]]) -> None:
         """Set the wheel motors of rovers."""
-        for row, pair, torque in zip(rows, speeds, torques, strict=True):
-            for wheel, speed in zip(self._wheels[row], pair, strict=True):
+        for row, left, right, torque in motors:
+            for wheel, speed in zip(self._wheels[row], (left, right), strict=True):
                 if self._motors.drive(wheel, speed, torque):
                     self.model.actuator_forcerange[wheel] = -torque, torque
 
@@ -81,6 +88,7 @@ class MujocoEngine:
         if self.model.nu:
             self.data.ctrl[:] = self._motors.turn(self._speeds.tolist())
         mujoco.mj_step2(self.model, self.data)
+        self._forces.fill(0.0)
         self._update_states()
 
     def near(self) -> Iterator[tuple[int, int, float]]:
@@ -105,7 +113,7 @@ class MujocoEngine:
         model, data = self.model, self.data
         self._build(structs.replace(self._scenario, obstacles=[*self._scenario.obstacles, obstacle]))
         self.model.actuator_forcerange[:] = model.actuator_forcerange
-        for name in ("qpos", "qvel", "qacc_warmstart", "xfrc_applied"):
+        for name in ("qpos", "qvel", "qacc_warmstart"):
             getattr(self.data, name)[:] = getattr(data, name)
         for absent in sorted(self._absent):
             self.set_present(absent, False)

@@ -8,9 +8,10 @@ uses its estimate.
 from __future__ import annotations
 
 import math
-from typing import Final, TypeAlias
+from typing import Final
 
 from swarm_consensus.simulation.physics.airframe import GRAVITY, Airframe
+from swarm_consensus.simulation.physics.rotors import PerRotor, Rotors, Wrench, body_axes, body_rates
 from swarm_consensus.utilities.arrays import Vector
 
 _TILT: Final = 5.5  # m/s^2, maximum horizontal acceleration: a tilt of 29 degrees
@@ -19,8 +20,7 @@ _VELOCITY_GAIN: Final = 7.0  # 1/s
 _DRIFT_GAIN: Final = 3.0  # 1/s^2, integral gain: removes the steady-state error from drag and mass mismatch
 _DRIFT_ERROR: Final = 0.2  # m/s, a larger error is a manoeuvre, not drift
 _DRIFT_MOST: Final = 1.5  # m/s^2
-
-Wrench: TypeAlias = tuple[Vector, Vector]  # force, N, and torque, N m, on a body, world frame
+_THRUST_GAIN: Final = 10.0  # 1/s, of the loop that makes up for lost thrust, which an accelerometer shows
 
 
 class MultirotorControl:
@@ -31,13 +31,12 @@ class MultirotorControl:
     """
 
     def __init__(self, heading: float, step: float, frame: Airframe) -> None:
+        self.rotors = Rotors(frame)
         self._mass: float = frame.mass
-        self._side: float = frame.arm / math.sqrt(2.0)  # m, from each rotor to the body's axes
+        self._side: float = frame.side
         self._torque: float = frame.torque
-        self._thrust: float = frame.thrust
         self._max_thrust: float = frame.most_thrust
         self._inertia: Vector = frame.inertia
-        self._drag: Vector = frame.drag
         self._attitude_gain: float = frame.attitude_gain
         self._rate_gain: float = frame.rate_gain
         self._step = step
@@ -45,6 +44,7 @@ class MultirotorControl:
         self._turn = 0.0  # rad/s
         self._commanded: Vector = (0.0, 0.0, 0.0)  # m/s, world frame
         self._drift: Vector = (0.0, 0.0, 0.0)  # m/s^2
+        self._made_up = 0.0  # N
 
     def command(self, forward: float, left: float, up: float, turn: float) -> None:
         """Set the command: velocities in the heading frame, m/s, and the yaw rate, rad/s."""
@@ -52,20 +52,14 @@ class MultirotorControl:
         self._turn = turn
         self._commanded = (cosine * forward - sine * left, sine * forward + cosine * left, up)
 
-    def reset(self, heading: float) -> None:
-        """Reset the integrator and the heading after a crash."""
-        self._drift = (0.0, 0.0, 0.0)
-        self._heading = heading
-
     def wrench(self, state: list[float]) -> Wrench:
         """Return the world-frame force, N, and torque, N m, of rotors and drag; see `BodyEngine.states`."""
-        x, y, z, w = state[3], state[4], state[5], state[6]
-        vx, vy, vz = state[7], state[8], state[9]
-        # body axes (nose, left, up) in the world frame
-        nx, ny, nz = 1.0 - 2.0 * (y * y + z * z), 2.0 * (x * y + w * z), 2.0 * (x * z - w * y)
-        lx, ly, lz = 2.0 * (x * y - w * z), 1.0 - 2.0 * (x * x + z * z), 2.0 * (y * z + w * x)
-        ux, uy, uz = 2.0 * (x * z + w * y), 2.0 * (y * z - w * x), 1.0 - 2.0 * (x * x + y * y)
-        ax, ay, az = self._acceleration(vx, vy, vz)
+        return self.rotors.wrench(state, self.thrusts(state))
+
+    def thrusts(self, state: list[float]) -> PerRotor:
+        """Advance the cascade by one step, and return the thrust of each rotor, N."""
+        (nx, ny, nz), (lx, ly, lz), (ux, uy, uz) = body_axes(state)
+        ax, ay, az = self._acceleration(state[7], state[8], state[9])
         az += GRAVITY
         # desired axes: thrust along the desired acceleration, nose along the heading
         self._heading += self._step * self._turn
@@ -82,30 +76,19 @@ class MultirotorControl:
         q = gain * ((ux * fx + uy * fy + uz * fz) - (nx * tx + ny * ty + nz * tz))
         r = gain * ((nx * sx + ny * sy + nz * sz) - (lx * fx + ly * fy + lz * fz)) + self._turn
         # rate loop, with the gyroscopic term w x I w
-        wx, wy, wz = state[10], state[11], state[12]
-        wx, wy, wz = nx * wx + ny * wy + nz * wz, lx * wx + ly * wy + lz * wz, ux * wx + uy * wy + uz * wz
+        wx, wy, wz = body_rates(state)
         ix, iy, iz = self._inertia
         mx = ix * self._rate_gain * (p - wx) + (iz - iy) * wy * wz
         my = iy * self._rate_gain * (q - wy) + (ix - iz) * wz * wx
         mz = iz * self._rate_gain * (r - wz) + (iy - ix) * wx * wy
-        # X layout with alternating spin directions: front left, back left, back right, front right
-        lift = self._mass * (ax * ux + ay * uy + az * uz)
+        self._made_up += _THRUST_GAIN * self._step * (self.rotors.lost - self._made_up)
+        lift = self._mass * (ax * ux + ay * uy + az * uz) + self._made_up
         roll, pitch, yaw = mx / self._side, my / self._side, mz / self._torque
         a = self._rotor(lift + roll - pitch - yaw)
         b = self._rotor(lift + roll + pitch + yaw)
         c = self._rotor(lift - roll + pitch - yaw)
         d = self._rotor(lift - roll - pitch + yaw)
-        mx, my, mz = self._side * (a + b - c - d), self._side * (b + c - a - d), self._torque * (b + d - a - c)
-        # drag is proportional to the sum of the rotor speeds, rad/s
-        speeds = math.sqrt(a / self._thrust) + math.sqrt(b / self._thrust)
-        speeds += math.sqrt(c / self._thrust) + math.sqrt(d / self._thrust)
-        dx, dy, dz = self._drag
-        gx = -dx * speeds * (nx * vx + ny * vy + nz * vz)
-        gy = -dy * speeds * (lx * vx + ly * vy + lz * vz)
-        gz = -dz * speeds * (ux * vx + uy * vy + uz * vz) + (a + b + c + d)
-        force = (nx * gx + lx * gy + ux * gz, ny * gx + ly * gy + uy * gz, nz * gx + lz * gy + uz * gz)
-        torque = (nx * mx + lx * my + ux * mz, ny * mx + ly * my + uy * mz, nz * mx + lz * my + uz * mz)
-        return force, torque
+        return a, b, c, d
 
     def _rotor(self, four: float) -> float:
         """Return a quarter of `four`, limited to the thrust range of a rotor, N."""

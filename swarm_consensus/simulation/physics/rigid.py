@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Sequence
 from typing import Protocol
 
@@ -11,15 +12,16 @@ from numpy.typing import NDArray
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.simulation.physics.body_states import farthest, lowest
+from swarm_consensus.simulation.physics.access import PhysicsEngine
+from swarm_consensus.simulation.physics.body_states import farthest, highest, lowest
 from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
-from swarm_consensus.simulation.physics.driving import TrailingRovers
+from swarm_consensus.simulation.physics.driving import Drives
 from swarm_consensus.simulation.physics.flight import Autopilots
 from swarm_consensus.simulation.physics.ground import TakeOff, Touchdowns, resting_height
-from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rotation import upright
-from swarm_consensus.simulation.physics.rover import GEAR_FRICTION, TORQUE, wheel_speeds
+from swarm_consensus.simulation.physics.rotors import Wrench
+from swarm_consensus.simulation.physics.rover import Build, builds_of
 from swarm_consensus.simulation.physics.scenery import Scenery
 from swarm_consensus.simulation.physics.wheel_motors import WheelGoals
 from swarm_consensus.simulation.physics.wind import Wind
@@ -27,7 +29,6 @@ from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.utilities.arrays import Array
 
 PHYSICS_HZ = 240
-_STOPPED = (0.0, 0.0)  # rad/s, of a rover's wheels
 _LISTED = 0.05  # m, distance beyond which no engine lists a near contact
 
 
@@ -42,12 +43,20 @@ class BodyEngine(Protocol):
     """13 numbers per robot, world frame: position, m; quaternion (x, y, z, w), body to world; velocity, m/s;
     angular velocity, rad/s. Each step and each `put` replaces the list."""
 
+    bodies: list[int]
+    """The engine's own number of each robot's body."""
+
+    @property
+    def client(self) -> object:
+        """What a program needs to call the engine; see `PhysicsEngine`."""
+        ...
+
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
         """Apply forces and torques at the centres of mass of the robots in `rows` during the next step."""
         ...
 
-    def drive(self, rows: Sequence[int], speeds: Sequence[tuple[float, float]], torques: Sequence[float]) -> None:
-        """Set left and right wheel speeds, rad/s, and torque limits, N m, of the rovers in `rows` until changed."""
+    def drive(self, motors: Iterable[tuple[int, float, float, float]]) -> None:
+        """Set the motors of rovers until changed: robot index, left and right speed, rad/s, and torque limit, N m."""
         ...
 
     def advance(self) -> None:
@@ -95,9 +104,8 @@ class RigidWorld:
         self._stopped: set[int] = set()  # multirotors with power whose motors are off
         self._touchdowns = Touchdowns(robots, 1.0 / PHYSICS_HZ)
         self._take_off = TakeOff(len(robots), scenario.altitude_m[0])
-        rovers = [row for row, robot in enumerate(robots) if robot.model.dims == 2]
-        self._rovers = [row for row in rovers if not (robots[row].model.trails or robots[row].model.footprint)]
-        self._trailing = TrailingRovers([row for row in rovers if row not in self._rovers], robots, 1.0 / PHYSICS_HZ)
+        builds = builds_of(scenario, robots)
+        self._drives = Drives(robots, builds, 1.0 / PHYSICS_HZ)
         self._motors = WheelGoals([robot.model for robot in robots])
         self._silence = Silence([robot.model for robot in robots], 1.0 / rate)
         self._ground = len(robots)
@@ -106,6 +114,10 @@ class RigidWorld:
         self._touching: set[tuple[str, str]] = set()
         self._autopilots = Autopilots(robots, Wind(scenario.gusts), 1.0 / PHYSICS_HZ)
         self._clearance = Clearance(robots, scenario.obstacles)
+        self._listed = _LISTED + 2.0 * max([0.0, *(_overhang(each, robots[row]) for row, each in builds.items())])  # m
+        self._overhead = (scenario.included_map and scenario.included_map.clear_height_m) or math.inf  # m
+        bodies = {robot.name: body for robot, body in zip(robots, engine.bodies, strict=True)}
+        self.access = PhysicsEngine(engine.client, bodies, 1.0 / PHYSICS_HZ)
         self._widest = max((robots[row].model.radius for row in self._autopilots.rows), default=0.0)
 
     def truth(self) -> Truth:
@@ -118,9 +130,8 @@ class RigidWorld:
             self._engine.set_present(obstacle, present)
         executed = self._silence.heed(self._motors.accepted(commands)).tolist()
         self._autopilots.command(executed)
-        if self._rovers:
-            self._drive_on(executed)
-        if min(self._clearance.apart, self._clearance.from_walls) <= _LISTED:
+        self._autopilots.air.look_ahead(self._engine.states, self.substeps / PHYSICS_HZ)
+        if min(self._clearance.apart, self._clearance.from_walls) <= self._listed:
             position = np.array([state[:3] for state in self._engine.states])
             self._clearance.between(position)
             self._clearance.to_walls(position, np.array(self._power))
@@ -132,8 +143,10 @@ class RigidWorld:
             if self._autopilots.rows:
                 acting = self._autopilots.wrenches(before, turning, self._steps / PHYSICS_HZ)
                 self._engine.push(self._autopilots.rows, acting)
-            if self._trailing.rows:
-                self._engine.drive(self._trailing.rows, self._trailing.wheels(executed), self._trailing.torques)
+            if self._drives.rows:
+                self._engine.drive(self._drives.changes(executed, self._power))
+            for hook in self.access.before_step:
+                hook()
             self._engine.advance()
             self._steps += 1
             self._clearance.go(farthest(before, self._engine.states))
@@ -146,14 +159,6 @@ class RigidWorld:
                 self.contacts.append(Contact(self._steps / PHYSICS_HZ, self._names[robot], "ground"))
         return places
 
-    def _drive_on(self, executed: Sequence[Sequence[float]]) -> None:
-        """Set the wheel motors of the rovers without inertia for one control period."""
-        on = [self._power[row] for row in self._rovers]
-        speeds = [
-            wheel_speeds(executed[row][0], executed[row][3]) if self._power[row] else _STOPPED for row in self._rovers
-        ]
-        self._engine.drive(self._rovers, speeds, [TORQUE if power else GEAR_FRICTION for power in on])
-
     def set_power(self, robot: int, on: bool) -> None:
         """Switch a robot off or on again; see `World.set_power`. Only gear friction brakes unpowered wheels."""
         if self._silence.switch(robot, on) and self._power[robot]:
@@ -162,7 +167,9 @@ class RigidWorld:
         if returns and robot in self._autopilots.rows:
             self._take_off.begin(robot)
             self._set_upright(robot)
-            self._autopilots.reset(robot, self._heading(robot))
+            self._autopilots.renew(robot, self._heading(robot))
+        elif returns:
+            self._drives.renew(robot)
         self._power[robot] = on
         self._clearance.from_walls = 0.0
         if returns:  # contacts made while it had no power do not count as new
@@ -187,8 +194,6 @@ class RigidWorld:
         )
         if model.dims == 3:
             self._autopilots.renew(robot, heading)
-        elif robot in self._trailing.rows:
-            self._trailing.renew(robot)
         self._silence.forget(robot)
         self._power[robot] = False
         self._clearance.apart = self._clearance.from_walls = 0.0
@@ -260,9 +265,10 @@ class RigidWorld:
 
     def _can_touch(self) -> bool:
         """Return whether the engine can list a contact that counts."""
-        if self._take_off.under_way or min(self._clearance.apart, self._clearance.from_walls) <= _LISTED:
+        if self._take_off.under_way or min(self._clearance.apart, self._clearance.from_walls) <= self._listed:
             return True
-        return lowest(self._engine.states, self._autopilots.rows) <= self._widest + _LISTED
+        states, drones, margin = self._engine.states, self._autopilots.rows, self._widest + _LISTED
+        return lowest(states, drones) <= margin or highest(states, drones) >= self._overhead - margin
 
     def _has_power(self, body: int) -> bool:
         """Return whether a body is a robot with power."""
@@ -270,3 +276,8 @@ class RigidWorld:
 
     def _pair(self, first: int, second: int) -> tuple[str, str]:
         return self._names[first], self._names[second]
+
+
+def _overhang(build: Build, robot: PlacedRobot) -> float:
+    """Return how far the chassis of a tall rover stands out of the sphere of its radius, m."""
+    return max([0.0, *(math.hypot(*corner) - robot.model.radius for hull in build.hulls for corner in hull)])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import re
 import sys
@@ -32,6 +33,8 @@ class Plan:
     cmd_vel: str = "cmd_vel"
     sim_time: bool = False  # use /clock instead of the system clock
     body_frame: str = ""  # the frame at the robot's centre, instead of the usual ones
+    is_simulated: bool = False  # `robot` is a vehicle of a world
+    urdf: str = ""  # the file of its body
 
     def __post_init__(self) -> None:
         problems = []
@@ -83,6 +86,10 @@ def written(plan: Plan, data: Data) -> str:
     if plan.kind == "rover":
         facts |= {"creep_tracking_m": f"{data.creep_tracking:g}", "lookahead_m": "0"}
         facts["yaw_rate_rad_s"] = f"{data.yaw_rate:g}"
+    if plan.urdf:
+        facts["urdf"] = json.dumps(plan.urdf, ensure_ascii=False)
+    if plan.is_simulated:
+        facts["calibrated_in_simulation"] = "true"
     name = plan.robot.rpartition("/")[2]
     return f"vehicles:\n  {name}: {{{', '.join(f'{key}: {value}' for key, value in facts.items())}}}\n"
 
