@@ -5,11 +5,13 @@ VENV := .venv
 BIN := $(VENV)/bin
 # What pip installs: the checkout in editable mode, or the path of a wheel (as in CI).
 PACKAGE := -e .
-# The physics engine: PyBullet has no wheels beyond Python 3.11, MuJoCo has.
-ENGINE = $(shell $(PYTHON) -c 'import sys; print("mujoco" if sys.version_info >= (3, 12) else "sim")')
+# The physics engine: pybullet, which is compiled where it has no wheel, or mujoco.
+ENGINE := pybullet
+$(if $(filter pybullet mujoco,$(ENGINE)),,$(error ENGINE is '$(ENGINE)', must be pybullet or mujoco))
 # ROS 2 wheels exist for x86-64 Linux only, up to that Python. Elsewhere `swarm run` uses the in-memory transport.
 HAS_WHEELS = $(shell $(PYTHON) -c 'import sys; print(sys.version_info < (3, 15))')
 ROS = $(if $(filter Linux-x86_64-True,$(shell uname -s)-$(shell uname -m)-$(HAS_WHEELS)),ros)
+EMPTY := $(VENV)/.created
 STAMP := $(VENV)/.installed
 EXTRAS := $(VENV)/.extras
 RECORD := runs/clusters.jsonl
@@ -46,23 +48,43 @@ endef
 # Containers often disable the bytecode cache. Every worker and every child process would then compile all modules again.
 export PYTHONDONTWRITEBYTECODE =
 
-.PHONY: help demo install compile full test slow long test-all test-source other-seeds release-test
+.PHONY: help demo engine install compile full test slow long test-all test-source other-seeds release-test
 .PHONY: lint docs bench figures mutants campaign worlds clusters clean
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/'
 
-$(STAMP): $(SOURCES)
+$(EMPTY):
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "Python 3.11 or later is needed; 3.14 is recommended")'
 	@echo "[1/3] Creating the virtual environment $(VENV)"
 	@$(if $(ROS),:,echo "note: there are no ROS 2 wheels for this platform and Python; robots will communicate in memory")
 	@$(PYTHON) -m venv $(VENV)
 	@$(BIN)/python -m pip install -qq --upgrade pip
-	@echo "[2/3] Installing dependencies, with the extras $(ROS) $(ENGINE) console"
-	$(call require,$(ROS) $(ENGINE) console)
+	@touch $@
+
+$(STAMP): $(SOURCES) | $(EMPTY)
+	@echo "[2/3] Installing dependencies, with the extras $(ROS) console"
+	$(call require,$(ROS) console)
 	@echo "[3/3] Compiling the control loop (about a minute)"
 	$(build)
 	@touch $@
+
+$(VENV)/wheels/.pybullet: | $(EMPTY)
+	@$(BIN)/python tools/pybullet_wheel.py $(@D)
+	@touch $@
+
+$(VENV)/.pybullet: $(VENV)/wheels/.pybullet | $(STAMP)
+	@$(BIN)/python -m pip install -qq --no-compile $(VENV)/wheels/pybullet-*.whl
+	@touch $@
+
+$(VENV)/.mujoco: $(STAMP)
+	$(call require,mujoco)
+	@touch $@
+
+# Installs the package, and meanwhile compiles PyBullet.
+engine:
+	@$(if $(filter pybullet,$(ENGINE)),[ -e $(VENV)/.pybullet ] || $(PYTHON) tools/pybullet_wheel.py --announce)
+	@$(MAKE) -s -j2 $(VENV)/.$(ENGINE)
 
 $(EXTRAS): $(STAMP)
 	@echo "Installing the extras for tests, lint, MuJoCo and video"
@@ -78,11 +100,11 @@ $(VENV)/.docs: $(STAMP)
 	$(call require,docs)
 	@touch $@
 
-demo: $(STAMP) ## rendezvous of twelve robots with rigid-body physics, one ROS 2 process each
-	$(BIN)/swarm run worlds/rendezvous.yaml
+demo: engine ## rendezvous of twelve robots in PyBullet, one ROS 2 process each; ENGINE=mujoco is quicker to install
+	$(BIN)/swarm run worlds/rendezvous.yaml --physics $(ENGINE)
 	@echo "Next: $(BIN)/swarm play"
 
-install: $(EXTRAS) ## add the optional dependencies and the developer tools to the demo's installation
+install: engine $(EXTRAS) ## add the optional dependencies and the developer tools to the demo's installation
 
 compile: $(STAMP) ## compile again, after an edit of a compiled module
 	@echo "Compiling$(if $(SWARM_COMPILED), with SWARM_COMPILED=$(SWARM_COMPILED))"
@@ -92,13 +114,13 @@ full: export SWARM_COMPILED ?= full
 full: $(EXTRAS) ## compile with more optimisation, for benchmarks (some minutes, once)
 	@$(BIN)/swarm --version | grep -q 'full build' || $(MAKE) --no-print-directory compile
 
-test: $(EXTRAS) ## the quick tests (about 3 minutes)
+test: engine $(EXTRAS) ## the quick tests (about 3 minutes)
 	$(call pytest,not slow and not release)
 
-slow: $(EXTRAS) ## the other tests of CI: the campaign, longer simulations, real nodes and the browser
+slow: engine $(EXTRAS) ## the other tests of CI: the campaign, longer simulations, real nodes and the browser
 	$(call pytest,slow and not release)
 
-long: $(EXTRAS) ## the tests that CI leaves out, on this installation
+long: engine $(EXTRAS) ## the tests that CI leaves out, on this installation
 	$(call pytest,release)
 
 test-all: test slow long ## all three
@@ -108,7 +130,7 @@ test-source: $(EXTRAS) ## the tests of CI that patch compiled code, and so need 
 
 other-seeds: export SWARM_SEED_OFFSET ?= 1
 other-seeds: export PYTHONPATH := $(CURDIR)/test/support/seed_offset
-other-seeds: $(EXTRAS) ## the tests of CI, with 1 or SWARM_SEED_OFFSET added to every seed
+other-seeds: engine $(EXTRAS) ## the tests of CI, with 1 or SWARM_SEED_OFFSET added to every seed
 	$(call pytest,not release)
 
 release-test: ## everything that CI leaves out (hours; resumable; STAGES selects some)
@@ -125,8 +147,7 @@ docs: $(VENV)/.docs ## build the manual into build/site; a warning is an error
 bench: full ## all benchmark tables
 	$(BIN)/swarm bench
 
-figures: $(EXTRAS) ## measure the tables of docs/benchmarks.md again (up to eight hours; resumable; DATA has the data sets)
-	$(BIN)/python -m pip install -qq pybullet
+figures: engine $(EXTRAS) ## measure the tables of docs/benchmarks.md again (up to eight hours; resumable; DATA has the data sets)
 	$(BIN)/python bench/measure.py $(if $(DATA),--data $(DATA))
 
 mutants: $(EXTRAS) ## run the tests of CI against each mutant of test/mutants
@@ -142,7 +163,7 @@ campaign: full ## 2,000 new mixed worlds, 11,000 flights, 2,000 crossings and 10
 	$(BIN)/python bench/campaigns/safety.py 1000 10000 --record runs/records/safety.jsonl
 	$(BIN)/python bench/campaigns/clusters.py 100000 --jobs 2 --record $(RECORD)
 
-worlds: full ## every world with 20 seeds and both kinds of physics (some hours; resumable)
+worlds: engine full ## every world with 20 seeds and both kinds of physics (some hours; resumable)
 	$(BIN)/python bench/campaigns/worlds.py 20 --record runs/records/worlds.jsonl
 
 clusters: full ## another half hour of the 100,000 simulated logs (resumable)
