@@ -13,9 +13,10 @@ from swarm_consensus.robot.tracking.tracking import Correction
 from swarm_consensus.rovers.border_notes import BorderListener
 from swarm_consensus.rovers.docking import leaving
 from swarm_consensus.rovers.passage_pilot import PassagePilot
-from swarm_consensus.rovers.station_border import station_border
+from swarm_consensus.rovers.station_border import corridor_ahead, station_border
 from swarm_consensus.safety.rules.rovers.border_rule import BorderRule, LaneBorder
 from swarm_consensus.safety.rules.rovers.rule import RoverRule
+from swarm_consensus.safety.settings.corridor import ApproachCorridor
 from swarm_consensus.utilities.arrays import spatial
 
 _HOLDING: Final = 0.05  # m/s or rad/s, up to which a command only holds the pose
@@ -33,6 +34,7 @@ class RoverExtension(Extension):
             robot.guidance.steps.add(ShapingStep.NARROW_PASSAGE, self._pilot_passage)
         robot.tracking.corrections.add(Correction.SWEPT_BODY, self._anticipate_gate)
         self._border = robot.rules.find(BorderRule)
+        self._ahead: ApproachCorridor | None = None  # the last tick's motion was about to reach its entrance
         if self._border is not None:
             robot.radio.listeners.append(BorderListener(self._border))
 
@@ -47,7 +49,8 @@ class RoverExtension(Extension):
         robot, rule = self._robot, self._border
         if rule is None:
             return
-        corridor = self._corridor.active or self._corridor.requested
+        corridor = self._corridor.active or self._corridor.requested or self._ahead
+        self._ahead = None
         if robot.intents.lane_border is not None:
             rule.requested = LaneBorder.through(*robot.intents.lane_border)
         elif corridor is not None:
@@ -64,6 +67,9 @@ class RoverExtension(Extension):
             proposal.override = way_out
             proposal.preferred = way_out.preferred
             proposal.leaves_approach = True
+        if self._border is not None and (goal := proposal.situation.goal) is not None:
+            here = complex(proposal.pose.position[0], proposal.pose.position[1])
+            self._ahead = corridor_ahead(self._robot.config.corridors, here, complex(goal[0], goal[1]))
 
     def _pilot_passage(self, proposal: MotionProposal) -> None:
         pilot = self._pilot

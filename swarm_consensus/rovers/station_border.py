@@ -11,6 +11,7 @@ from swarm_consensus.safety.rules.rovers.border_rule import LaneBorder
 from swarm_consensus.safety.settings.corridor import HALF_WIDTH, ApproachCorridor
 
 _PARALLEL = 0.02  # sine of the angle between two corridors
+_AT_ENTRANCE = 0.01  # m
 _NEAR = 0.4  # m from a corridor, within which a rover counts as using it
 
 
@@ -35,6 +36,17 @@ def station_border(
                 across = 1.0j * cmath.rect(pitch, own.heading)
                 return LaneBorder.through(0.5 * complex(own.x + other.x, own.y + other.y), across)
     return None
+
+
+def corridor_ahead(corridors: Sequence[ApproachCorridor], here: complex, goal: complex) -> ApproachCorridor | None:
+    """Return the corridor whose entrance is a rover's goal, once the rover is near it; m.
+
+    From there on it needs the border: a rover that is backing out beside it keeps it from the entrance, and is kept in.
+    """
+    if abs(goal - here) > 2.0 * _NEAR:
+        return None
+    entered = (each for each in corridors if abs(complex(*each.point(-each.length)) - goal) < _AT_ENTRANCE)
+    return next((each for each in entered if _is_near(each, here.real, here.imag)), None)
 
 
 def _is_parallel(first: ApproachCorridor, second: ApproachCorridor) -> bool:

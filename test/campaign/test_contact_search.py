@@ -15,7 +15,7 @@ from campaign.runs import run
 
 @pytest.mark.slow
 @pytest.mark.release_after(9)
-@pytest.mark.parametrize("seed", [*range(100), 11850, 22452, 22548])
+@pytest.mark.parametrize("seed", [*range(100), 11850, 22452, 22548, 22951])
 def test_aimed_faults_cause_no_contact_and_no_standstill(seed: int) -> None:
     found = failures(run(aimed_case(seed)))
     assert not found, f"{found[0]}; write the world: python bench/campaigns/contacts.py --write {seed}"
