@@ -65,7 +65,7 @@ $(EMPTY):
 $(STAMP): $(SOURCES) | $(EMPTY)
 	@echo "[2/3] Installing dependencies, with the extras $(ROS) console"
 	$(call require,$(ROS) console)
-	@echo "[3/3] Compiling the control loop (about a minute)"
+	@echo "[3/3] Compiling the control loop (some minutes)"
 	$(build)
 	@touch $@
 

@@ -6,17 +6,19 @@ python tools/pybullet_wheel.py --announce  only say how long that will take, and
 
 from __future__ import annotations
 
+import glob
 import os
 import platform
 import shutil
 import subprocess
 import sys
-from collections import deque
+import tempfile
+import time
 
 # With these flags PyBullet runs as fast as its published wheels. With -O0, a run costs up to 1.5 times as much.
 FLAGS = "-O1 -g0"
-FILES = 305  # that PyBullet 3.2.7 compiles
-CPU_MINUTES = 15  # for the whole installation, at 2 GHz
+FILES = 300  # that PyBullet 3.2.7 compiles
+CPU_MINUTES = 16  # for the whole installation, at 2 GHz
 QUICKER = "'make demo ENGINE=mujoco' needs no C++ compiler, and takes about 3 minutes"
 
 
@@ -35,24 +37,25 @@ def announce() -> None:
             f"Install one (Debian: g++), or use MuJoCo: {QUICKER}."
         )
     minutes = max(3, round(CPU_MINUTES / (os.cpu_count() or 1)))
-    print(f"The installation takes up to {minutes} minutes, because it compiles PyBullet once.\n{QUICKER}.")
+    print(f"The installation takes about {minutes} minutes, because it compiles PyBullet once.\n{QUICKER}.")
 
 
 def fetch(folder: str) -> None:
     """Get the wheel, and print each tenth of a compilation. Exit with the compiler's last lines if it fails."""
-    command = [sys.executable, "-m", "pip", "wheel", "-v", "--no-deps", "--prefer-binary", "-w", folder, "pybullet"]
-    variables = os.environ | {"CFLAGS": FLAGS, "CXXFLAGS": FLAGS, "PYTHONUNBUFFERED": "1"}
-    last: deque[str] = deque(maxlen=20)
-    compiled = 0
-    with subprocess.Popen(command, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as pip:
-        for line in pip.stdout or ():
-            last.append(line)
-            if " -c " in line and " -o " in line:
-                compiled += 1
-                if compiled % (FILES // 10) == 0:
-                    print(f"      PyBullet: compiling file {compiled} of about {FILES}", flush=True)
-    if pip.returncode:
-        sys.exit(f"{''.join(last)}PyBullet could not be installed. {QUICKER}.")
+    command = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--prefer-binary", "-w", folder, "pybullet"]
+    with tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryFile("w+") as output:
+        variables = os.environ | {"CFLAGS": FLAGS, "CXXFLAGS": FLAGS, "TMPDIR": scratch}
+        shown = 0
+        with subprocess.Popen(command, env=variables, stdout=output, stderr=subprocess.STDOUT) as pip:
+            while pip.poll() is None:
+                time.sleep(2.0)
+                compiled = len(glob.glob(f"{scratch}/pip-*/pybullet*/build/temp*/**/*.o", recursive=True))
+                if compiled >= shown + FILES // 10:
+                    shown = compiled
+                    print(f"      PyBullet: {compiled} of about {FILES} files are compiled", flush=True)
+        if pip.returncode:
+            output.seek(0)
+            sys.exit(f"{''.join(output.readlines()[-20:])}PyBullet could not be installed. {QUICKER}.")
 
 
 if __name__ == "__main__":
