@@ -175,7 +175,7 @@ COMPILED = (
     "scanners/extension.py",
     "scanners/gaze.py",
     "simulation/measuring.py",
-    "simulation/physics/air.py",
+    "simulation/physics/airflow.py",
     "simulation/physics/airframe.py",
     "simulation/physics/body_states.py",
     "simulation/physics/crazyflie.py",

@@ -16,7 +16,7 @@ import pytest
 from packaging.requirements import Requirement
 
 ROOT = Path(__file__).parents[1]
-LEFT_OUT = ("matplotlib", "rosbags", "backports.zstd", "pillow")
+LEFT_OUT = ("matplotlib", "rosbags", "backports.zstd", "pillow", "trimesh", "pycollada")
 VENV = os.environ.get("SWARM_ROBOT_VENV")
 WORLD = """
 file_version: 1

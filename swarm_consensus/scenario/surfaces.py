@@ -12,7 +12,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.maps.limits import FILE_BYTES
+from swarm_consensus.scenario.map_limits import FILE_BYTES
 from swarm_consensus.scenario.world import Scenario
 from swarm_consensus.utilities.arrays import Array
 

@@ -179,13 +179,18 @@ def test_a_video_has_its_size_and_does_not_change_the_run(physics: Any, tmp_path
 def test_the_vehicles_of_pybullets_window_have_all_their_parts() -> None:
     pybullet = pytest.importorskip("pybullet")
     from swarm_consensus.simulation.physics import bodies
+    from swarm_consensus.simulation.physics.bullet_rover import add_rover
+    from swarm_consensus.simulation.physics.rover import Build
 
     drone = {"name": "b", "vehicle": "multirotor", "position_m": [1, 0, 1]}
     robots = place(parse_values(PAIR | {"robots": [PAIR["robots"][0], drone]}), np.random.default_rng(0))
     client = pybullet.connect(pybullet.DIRECT)
     try:
-        added = bodies.add_rover(client, robots[0], shown=True), bodies.add_multirotor(client, robots[1], shown=True)
-        assert [len(pybullet.getVisualShapeData(each, physicsClientId=client)) for each in added] == [5, 12]
+        added = add_rover(client, robots[0], Build()), bodies.add_multirotor(client, robots[1], bodies.WINDOW_RADIUS)
+        assert [len(pybullet.getVisualShapeData(each, physicsClientId=client)) for each in added] == [
+            7,
+            12,
+        ]  # with hubs
     finally:
         pybullet.disconnect(client)
 

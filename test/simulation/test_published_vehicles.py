@@ -12,7 +12,7 @@ import swarm_consensus as sc
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.physics.air import Air
+from swarm_consensus.simulation.physics.airflow import Airflow
 from swarm_consensus.simulation.physics.airframe import CRAZYFLIE, GRAVITY
 from swarm_consensus.simulation.physics.crazyflie import CrazyflieControl
 from swarm_consensus.simulation.physics.rotors import Rotors
@@ -49,7 +49,7 @@ def at_rest(x, y, z):
 def hover_force(*others, height=5.0, power=True):
     """Return the force on a Crazyflie at hover thrust beside its weight, N, with others at some offsets."""
     states = [at_rest(0.0, 0.0, height), *(at_rest(x, y, height + z) for x, y, z in others)]
-    air, rotors = Air(list(range(len(states))), [CRAZYFLIE] * len(states)), Rotors(CRAZYFLIE)
+    air, rotors = Airflow(list(range(len(states))), [CRAZYFLIE] * len(states)), Rotors(CRAZYFLIE)
     air.look_ahead(states, 0.05)
     air.act_on(0, rotors, states, [True] + [power] * len(others))
     return rotors.wrench(states[0], (WEIGHT / 4,) * 4)[0][2] - WEIGHT

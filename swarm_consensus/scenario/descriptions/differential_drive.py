@@ -8,10 +8,10 @@ from pathlib import Path
 
 import numpy as np
 
-from swarm_consensus.scenario.descriptions.solids import Scene, Solid
-from swarm_consensus.scenario.descriptions.urdf import Link, links_of, origin_of
+from swarm_consensus.scenario.descriptions.solids import Solid, SolidSet
+from swarm_consensus.scenario.descriptions.urdf import UrdfLink, links_of, origin_of
 from swarm_consensus.scenario.descriptions.xml_tree import Element, read_xml
-from swarm_consensus.scenario.maps.limits import at_most
+from swarm_consensus.scenario.map_limits import at_most
 from swarm_consensus.scenario.vehicles import RoverBody, Triple
 from swarm_consensus.utilities.arrays import Array
 
@@ -25,7 +25,7 @@ _THINNEST = 0.001  # m, of a hull: the engines need a volume
 
 @dataclass(frozen=True, slots=True, eq=False)
 class _Wheel:
-    link: Link
+    link: UrdfLink
     joint: Element
     centre: Array  # (3,) m, frame of the root link
     radius: float  # m
@@ -37,7 +37,7 @@ def read_rover(path: Path, name: str) -> RoverBody:
     robot = read_xml(path)
     if robot.tag != "robot":
         raise robot.error("begins the file, which must be a URDF file and begin with <robot>")
-    links, scene = links_of(robot), Scene(path)
+    links, scene = links_of(robot), SolidSet(path)
     corners = {link: _corners(link, scene) for link in links}
     left, right = _driven_wheels(robot, corners)
     origin = 0.5 * (left.centre + right.centre) - (0.0, 0.0, left.radius)
@@ -66,7 +66,7 @@ def read_rover(path: Path, name: str) -> RoverBody:
     )
 
 
-def _corners(link: Link, scene: Scene) -> list[Array]:
+def _corners(link: UrdfLink, scene: SolidSet) -> list[Array]:
     """Return the corners of each collision shape of a link, (k, 3) m."""
     shapes = list(link.shapes(scene))
     for shape in shapes:
@@ -74,7 +74,7 @@ def _corners(link: Link, scene: Scene) -> list[Array]:
     return [shape.triangles.reshape(-1, 3) for shape in shapes]
 
 
-def _driven_wheels(robot: Element, corners: dict[Link, list[Array]]) -> tuple[_Wheel, _Wheel]:
+def _driven_wheels(robot: Element, corners: dict[UrdfLink, list[Array]]) -> tuple[_Wheel, _Wheel]:
     """Return the left and the right wheel: the largest that turn about the y axis and do not swivel."""
     wheels = [
         _wheel(link, link.joint, parts) for link, parts in corners.items() if link.joint and parts and _rolls(link)
@@ -91,7 +91,7 @@ def _driven_wheels(robot: Element, corners: dict[Link, list[Array]]) -> tuple[_W
     return left, right
 
 
-def _rolls(link: Link) -> bool:
+def _rolls(link: UrdfLink) -> bool:
     """Return whether a link turns about the y axis, and no joint above it turns."""
     if not _turns(link) or link.joint is None:
         return False
@@ -103,11 +103,11 @@ def _rolls(link: Link) -> bool:
     return above is None and bool(abs(direction[1]) > _ALIGNED * np.linalg.norm(direction))
 
 
-def _turns(link: Link) -> bool:
+def _turns(link: UrdfLink) -> bool:
     return link.joint is not None and link.joint.attributes.get("type") in _TURNING
 
 
-def _wheel(link: Link, joint: Element, parts: Sequence[Array]) -> _Wheel:
+def _wheel(link: UrdfLink, joint: Element, parts: Sequence[Array]) -> _Wheel:
     points = np.concatenate(parts)
     low, high = points.min(axis=0), points.max(axis=0)
     return _Wheel(link, joint, 0.5 * (low + high), 0.5 * float(high[2] - low[2]), float(high[1] - low[1]))
@@ -120,7 +120,7 @@ def _limit(wheels: Sequence[_Wheel], attribute: str) -> float | None:
     return min((value for value in values if value > 0.0), default=None)
 
 
-def _inertia(owner: Element, links: Sequence[Link]) -> tuple[float, Array, Array]:
+def _inertia(owner: Element, links: Sequence[UrdfLink]) -> tuple[float, Array, Array]:
     """Return the mass of some links, kg, their centre of mass, m, and their moments about it, kg m^2."""
     masses, centres, tensors = [], [], []
     for link in links:

@@ -11,7 +11,7 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.maps.limits import FEWER_TRIANGLES, TRIANGLES, at_most, read_bounded
+from swarm_consensus.scenario.map_limits import FEWER_TRIANGLES, TRIANGLES, at_most, read_bounded
 from swarm_consensus.utilities.arrays import Array
 
 _STL_HEADER, _STL_TRIANGLE = 84, 50  # bytes
@@ -63,6 +63,10 @@ def read_mesh(path: Path) -> Array:
         triangles = _loaded(data, path)
     except InputError:
         raise
+    except ModuleNotFoundError as error:
+        raise InputError(
+            [f"{path}: needs {error.name}, which is not installed; deploy with `swarm fleet make`"]
+        ) from None
     except Exception as error:  # the loaders raise whatever a damaged file makes them meet
         cause = f"{type(error).__name__}: {error}"
         raise InputError([f"{path}: can't be read as a {suffix} mesh ({cause}); export it again"]) from None

@@ -12,10 +12,10 @@ import shapely
 from swarm_consensus.scenario.descriptions import solids
 from swarm_consensus.scenario.descriptions.resources import find, relative_name
 from swarm_consensus.scenario.descriptions.sdf_frames import Scope, is_true, written_pose
-from swarm_consensus.scenario.descriptions.solids import GREY, Colour, Scene, Shape, Solid
+from swarm_consensus.scenario.descriptions.solids import GREY, Colour, Solid, SolidSet, TriangleShape
 from swarm_consensus.scenario.descriptions.urdf import add_urdf
 from swarm_consensus.scenario.descriptions.xml_tree import Element, read_xml
-from swarm_consensus.scenario.maps.limits import DEPTH, SHAPES, at_most
+from swarm_consensus.scenario.map_limits import DEPTH, SHAPES, at_most
 from swarm_consensus.utilities.arrays import Array
 
 _EMPTY_MODELS = ("ground_plane", "ground plane", "sun")  # Gazebo's own, which need no file here
@@ -32,7 +32,7 @@ _UNREAD = {  # elements that add or change solids, with the repair
 class SdfReader:
     """Adds the solids of SDF files to a scene. Its methods raise `InputError`."""
 
-    def __init__(self, scene: Scene) -> None:
+    def __init__(self, scene: SolidSet) -> None:
         self._scene = scene
         self._files: dict[Path, Element] = {}
         self._models = 0
@@ -113,7 +113,7 @@ class SdfReader:
             found = _plane(shape, pose) if shape.tag == "plane" else self._shape(shape, geometry)
             self._scene.add(Solid(name, found.at(pose), _colour(link, collision)))
 
-    def _shape(self, shape: Element, geometry: Element) -> Shape:
+    def _shape(self, shape: Element, geometry: Element) -> TriangleShape:
         _refuse_unread(shape)
         match shape.tag:
             case "box":
@@ -168,7 +168,7 @@ def _saved_pose(saved: Element | None, described: Array) -> Array:
     return written_pose(saved)
 
 
-def _plane(plane: Element, pose: Array) -> Shape:
+def _plane(plane: Element, pose: Array) -> TriangleShape:
     """Return a horizontal plane as the square of its stated size."""
     normal, size = plane.first("normal"), plane.first("size")
     upwards = pose[:3, :3] @ ([0.0, 0.0, 1.0] if normal is None else normal.numbers(3))

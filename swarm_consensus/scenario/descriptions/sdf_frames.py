@@ -11,7 +11,7 @@ from scipy.spatial.transform import Rotation
 from swarm_consensus.errors import nearest
 from swarm_consensus.scenario.descriptions.solids import pose_of
 from swarm_consensus.scenario.descriptions.xml_tree import Element
-from swarm_consensus.scenario.maps.limits import DEPTH
+from swarm_consensus.scenario.map_limits import DEPTH
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.utilities.arrays import Array
 

@@ -11,28 +11,28 @@ from scipy.spatial.transform import Rotation
 from swarm_consensus.errors import nearest
 from swarm_consensus.scenario.descriptions import solids
 from swarm_consensus.scenario.descriptions.resources import find
-from swarm_consensus.scenario.descriptions.solids import GREY, Colour, Scene, Shape, Solid, pose_of
+from swarm_consensus.scenario.descriptions.solids import GREY, Colour, Solid, SolidSet, TriangleShape, pose_of
 from swarm_consensus.scenario.descriptions.xml_tree import Element
 from swarm_consensus.scenario.syntax.form import spell
 from swarm_consensus.utilities.arrays import Array
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Link:
+class UrdfLink:
     """A link, with the joint that carries it."""
 
     element: Element
     pose: Array  # (4, 4), in the frame of the root link
     joint: Element | None = None  # None for the root
-    parent: Link | None = None
+    parent: UrdfLink | None = None
 
-    def shapes(self, scene: Scene) -> Iterator[Shape]:
+    def shapes(self, scene: SolidSet) -> Iterator[TriangleShape]:
         """Yield its collision shapes, in the frame of the root link."""
         for collision in self.element.all("collision"):
             yield _shape(collision.child("geometry"), scene).at(self.pose @ origin_of(collision))
 
 
-def links_of(robot: Element) -> list[Link]:
+def links_of(robot: Element) -> list[UrdfLink]:
     """Return the links of a ``<robot>``, each after its parent; else raise `InputError`."""
     elements = {link.name: link for link in robot.all("link")}
     below: dict[str, list[tuple[Element, str]]] = {name: [] for name in elements}
@@ -43,16 +43,16 @@ def links_of(robot: Element) -> list[Link]:
             raise joint.error(f"is the second joint with the child {spell(child)}, but the links must form a tree")
         carried.add(child)
         below[parent].append((joint, child))
-    links = [Link(element, np.eye(4)) for name, element in elements.items() if name not in carried]
+    links = [UrdfLink(element, np.eye(4)) for name, element in elements.items() if name not in carried]
     for link in links:  # the list grows meanwhile
         for joint, child in below[link.element.name]:
-            links.append(Link(elements[child], link.pose @ origin_of(joint), joint, link))
+            links.append(UrdfLink(elements[child], link.pose @ origin_of(joint), joint, link))
     if len(links) != len(list(robot.all("link"))):
         raise robot.error("has two links of one name, or a loop of joints; its links must form a tree")
     return links
 
 
-def add_urdf(robot: Element, pose: Array, prefix: str, scene: Scene) -> None:
+def add_urdf(robot: Element, pose: Array, prefix: str, scene: SolidSet) -> None:
     """Add the solids of a ``<robot>`` whose root link has a pose, (4, 4)."""
     colours = {material.name: _colour(material) for material in robot.all("material")}
     before = len(scene.solids)
@@ -88,7 +88,7 @@ def _colour(material: Element) -> Colour | None:
     return red, green, blue
 
 
-def _shape(geometry: Element, scene: Scene) -> Shape:
+def _shape(geometry: Element, scene: SolidSet) -> TriangleShape:
     shape = next(iter(geometry.children), geometry)
     match shape.tag:
         case "box":

@@ -11,7 +11,7 @@ from xml.parsers import expat
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.scenario.maps.limits import DEPTH, at_most, read_bounded
+from swarm_consensus.scenario.map_limits import DEPTH, at_most, read_bounded
 from swarm_consensus.scenario.syntax.form import spell
 
 _EXPAND = "expand the file first, with 'xacro FILE > robot.urdf'"

@@ -9,7 +9,7 @@ from collections import Counter
 from pathlib import Path, PurePosixPath
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.maps.limits import FILE_BYTES, at_most
+from swarm_consensus.scenario.map_limits import FILE_BYTES, at_most
 from swarm_consensus.scenario.maps.shapefiles import PARTS
 
 

@@ -11,8 +11,8 @@ from statistics import fmean
 from typing import NamedTuple
 
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.map_limits import at_most
 from swarm_consensus.scenario.maps.entries import MapEntry
-from swarm_consensus.scenario.maps.limits import at_most
 from swarm_consensus.scenario.maps.outlines import Place
 from swarm_consensus.scenario.syntax.form import spell
 

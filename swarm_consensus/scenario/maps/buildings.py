@@ -15,10 +15,10 @@ from shapely import affinity
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, NamedPlace, ZoneSpec
 from swarm_consensus.scenario.checks.site_names import LONGEST_NAME
+from swarm_consensus.scenario.map_limits import SHAPES, at_most
 from swarm_consensus.scenario.maps.building_doors import MappedFloor, door_shapes, is_fixed
 from swarm_consensus.scenario.maps.building_levels import BuildingLevel, level_name, parameter
 from swarm_consensus.scenario.maps.entries import MapEntry
-from swarm_consensus.scenario.maps.limits import SHAPES, at_most
 from swarm_consensus.scenario.maps.outlines import (
     GRID,
     Barrier,

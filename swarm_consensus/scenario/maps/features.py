@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
+from swarm_consensus.scenario.map_limits import CORNERS, SHAPES, at_most
 from swarm_consensus.scenario.maps.reference_systems import Conversion
 from swarm_consensus.scenario.maps.tags import Tags
 from swarm_consensus.scenario.syntax.degrees import FARTHEST

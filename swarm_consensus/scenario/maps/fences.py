@@ -13,8 +13,8 @@ from msgspec import Meta, inspect
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.map_limits import CORNERS, SHAPES, at_most
 from swarm_consensus.scenario.maps.features import Features, Role
-from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most
 from swarm_consensus.scenario.maps.missions import add_mission, listed, mapping
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin

@@ -13,12 +13,12 @@ from xml.parsers import expat
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.limits import decoded
+from swarm_consensus.scenario.map_limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
 from swarm_consensus.scenario.maps import shapefiles
 from swarm_consensus.scenario.maps.archives import unpacked
 from swarm_consensus.scenario.maps.entries import MapEntry, as_written
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.fences import POINT_LIST, read_plan, read_points, read_waypoints
-from swarm_consensus.scenario.maps.limits import CONTAINERS, CORNERS, DEPTH, SHAPES, at_most, read_bounded
 from swarm_consensus.scenario.maps.missions import listed, mapping
 from swarm_consensus.scenario.maps.reference_systems import Conversion, other_system
 from swarm_consensus.scenario.maps.tags import NAMING, ZONE_LAYER

@@ -19,7 +19,7 @@ from PIL import Image, UnidentifiedImageError
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.basics import Number, Share
-from swarm_consensus.scenario.maps.limits import CORNERS, PIXELS, SHAPES, at_most
+from swarm_consensus.scenario.map_limits import CORNERS, PIXELS, SHAPES, at_most
 from swarm_consensus.scenario.syntax.form import problems, spell
 from swarm_consensus.utilities.arrays import Array
 

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 import shapely
 
 from swarm_consensus.scenario import NamedPlace
+from swarm_consensus.scenario.map_limits import SHAPES, at_most
 from swarm_consensus.scenario.maps.entries import MapEntry
-from swarm_consensus.scenario.maps.limits import SHAPES, at_most
 from swarm_consensus.scenario.maps.outlines import Place
 from swarm_consensus.scenario.maps.traffic import LEAST_SHARE, SLOWEST, ExclusiveArea, MapLane, MapTraffic, UniqueNames
 from swarm_consensus.scenario.syntax.form import spell

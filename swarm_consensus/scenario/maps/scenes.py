@@ -16,7 +16,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile
 from swarm_consensus.scenario.descriptions.meshes import FORMATS, has_y_up
 from swarm_consensus.scenario.descriptions.sdf import SdfReader
-from swarm_consensus.scenario.descriptions.solids import Colour, Scene, Shape, Solid, pose_of
+from swarm_consensus.scenario.descriptions.solids import Colour, Solid, SolidSet, TriangleShape, pose_of
 from swarm_consensus.scenario.descriptions.urdf import add_urdf
 from swarm_consensus.scenario.descriptions.xml_tree import read_xml
 from swarm_consensus.scenario.ground import ROVER_CLEAR_HEIGHT
@@ -70,9 +70,9 @@ def scene_site(spec: MapFile, bounds: shapely.Geometry) -> Outline:
     )
 
 
-def read_scene(spec: MapFile) -> Scene:
+def read_scene(spec: MapFile) -> SolidSet:
     """Return the solids of a map's file, with z up and in metres; else raise `InputError`."""
-    scene = Scene(Path(spec.file))
+    scene = SolidSet(Path(spec.file))
     if scene.path.suffix.lower() in FORMATS:
         scene.add(Solid(scene.path.name, _mesh_alone(scene, spec)))
         return scene
@@ -86,7 +86,7 @@ def read_scene(spec: MapFile) -> Scene:
     return scene
 
 
-def _mesh_alone(scene: Scene, spec: MapFile) -> Shape:
+def _mesh_alone(scene: SolidSet, spec: MapFile) -> TriangleShape:
     shape = scene.mesh(scene.path).scaled([spec.unit_m or 1.0] * 3)
     size = float(np.ptp(shape.triangles.reshape(-1, 3), axis=0).max())
     if size > _LARGEST_MESH and spec.unit_m is None:
@@ -103,7 +103,9 @@ def _above_floor(solids: Sequence[Solid], floor: float) -> Iterator[Solid]:
         rises = triangles[..., 2].max(axis=1) > FLAT
         if rises.any():
             is_convex = solid.shape.is_convex
-            yield Solid(solid.name, Shape(triangles if is_convex else triangles[rises], is_convex), solid.colour)
+            yield Solid(
+                solid.name, TriangleShape(triangles if is_convex else triangles[rises], is_convex), solid.colour
+            )
 
 
 def _by_colour(solids: Sequence[Solid]) -> list[Surface]:
@@ -161,7 +163,7 @@ def _shadows(solids: Sequence[Solid], clear_height: float) -> tuple[NDArray[np.o
     return shadows, tops[present]
 
 
-def _piece_starts(shape: Shape) -> NDArray[np.bool_]:
+def _piece_starts(shape: TriangleShape) -> NDArray[np.bool_]:
     starts = np.full(len(shape.triangles), not shape.is_convex)
     starts[0] = True
     return starts

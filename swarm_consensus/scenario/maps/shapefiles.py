@@ -11,7 +11,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.maps.limits import CORNERS, SHAPES, at_most, read_bounded
+from swarm_consensus.scenario.map_limits import CORNERS, SHAPES, at_most, read_bounded
 from swarm_consensus.scenario.maps.reference_systems import Conversion
 
 PARTS = (".shp", ".shx", ".dbf", ".prj")  # geometry, its index, attributes and coordinate system

@@ -14,10 +14,10 @@ import shapely
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import MapFile, ZoneSpec
 from swarm_consensus.scenario.limits import MOST_CORNERS, MOST_PLACES, MOST_ZONES, PROBLEMS, shortened
+from swarm_consensus.scenario.map_limits import at_most
 from swarm_consensus.scenario.maps.formats import read_mask
 from swarm_consensus.scenario.maps.geographic import own_fence
 from swarm_consensus.scenario.maps.lanes import lane_zones
-from swarm_consensus.scenario.maps.limits import at_most
 from swarm_consensus.scenario.maps.missions import listed, mapping
 from swarm_consensus.scenario.maps.outlines import Outline
 from swarm_consensus.scenario.maps.speed_masks import speed_zones

@@ -18,6 +18,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Expect, MapFile, Obstacle, Radio, Robot, Scenario, Spawn
 from swarm_consensus.scenario.basics import LARGEST
 from swarm_consensus.scenario.limits import CORNERS, OBSTACLES, PROBLEMS
+from swarm_consensus.scenario.map_limits import SHAPES, at_most
 from swarm_consensus.scenario.maps import plan_terrain, surveys
 from swarm_consensus.scenario.maps.building_overlay import overlaid
 from swarm_consensus.scenario.maps.buildings import building_site
@@ -26,7 +27,6 @@ from swarm_consensus.scenario.maps.entries import MapEntry
 from swarm_consensus.scenario.maps.features import Features
 from swarm_consensus.scenario.maps.formats import MESHES, is_scene, read_map, read_mask, read_route_graph
 from swarm_consensus.scenario.maps.geographic import geographic, own_fence
-from swarm_consensus.scenario.maps.limits import SHAPES, at_most
 from swarm_consensus.scenario.maps.occupancy import Cells, read_cells, yaw_of
 from swarm_consensus.scenario.maps.outlines import (
     AROUND,

@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from swarm_consensus.simulation.physics.air import Air
+from swarm_consensus.simulation.physics.airflow import Airflow
 from swarm_consensus.simulation.physics.airframe import GRAVITY, airframe_of
 from swarm_consensus.simulation.physics.crazyflie import CrazyflieControl
 from swarm_consensus.simulation.physics.hardware import hardware_of
@@ -84,7 +84,7 @@ class Autopilots:
         self._wind = wind
         self._robots = robots
         self._step = step
-        self.air = Air(self.rows, [airframe_of(robots[row].model) for row in self.rows])
+        self.air = Airflow(self.rows, [airframe_of(robots[row].model) for row in self.rows])
         for row in self.rows:
             model = robots[row].model
             self._controls.append(self._control(row, robots[row].heading))

@@ -1,8 +1,8 @@
 # Defaults of the world file and of the verdict.
 an obstacle without a height is 3 m high:
   file: scenario/world.py
-  old: 'height_m: Positive | None = None'
-  new: 'height_m: Positive | None = 3.0'
+  old: ' height_m: Positive | None = None'
+  new: ' height_m: Positive | None = 3.0'
   origin: docs/specification/keys.md
 a contact fails only a run that expects none:
   file: evaluation/verdict.py

@@ -11,7 +11,7 @@ import pytest
 from PIL import Image
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.maps import limits
+from swarm_consensus.scenario import map_limits as limits
 from swarm_consensus.scenario.maps.worlds import imported
 
 PLAN = "image: plan.pgm\nresolution: 0.05\norigin: [0, 0, 0]\n"

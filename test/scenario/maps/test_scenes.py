@@ -21,7 +21,7 @@ import swarm_consensus as sc
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario.descriptions import meshes
-from swarm_consensus.scenario.maps.limits import TRIANGLES
+from swarm_consensus.scenario.map_limits import TRIANGLES
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.refit import grown

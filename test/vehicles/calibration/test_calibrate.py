@@ -35,7 +35,8 @@ def status(*arguments: str) -> int:
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        ((), "the following arguments are required: ROBOT, --speed, --room, --radius"),
+        ((), "the following arguments are required: ROBOT, --speed, --room"),
+        (("drone_1", "--speed", "1", "--room", "20"), "--radius is missing"),
         (("drone 1", *DRONE[1:]), "'drone 1' is not a valid robot name"),
         ((*DRONE, "--speed", "fast"), "--speed: invalid float value: 'fast'"),
         ((*DRONE, "--speed", "nan"), "--speed is nan m/s, must be from 0.1 to 50"),

@@ -40,7 +40,7 @@ def jet_speed(hover: float, span: float, depth: float, aside: float) -> float:
     return hover * _DECAY / (along * falling * falling)
 
 
-class Air:
+class Airflow:
     """The air around the multirotors whose robot indices are `rows`. `frames` are their airframes."""
 
     def __init__(self, rows: list[int], frames: list[Airframe]) -> None:
