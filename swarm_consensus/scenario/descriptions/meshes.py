@@ -6,6 +6,7 @@ import io
 import json
 import re
 from collections.abc import Callable
+from importlib.util import find_spec
 from pathlib import Path
 
 import numpy as np
@@ -56,6 +57,8 @@ def read_mesh(path: Path) -> Array:
     suffix = path.suffix.lower()
     if suffix not in FORMATS:
         raise InputError([f"{path}: must be a mesh in one of the formats {', '.join(FORMATS)}; export it as one"])
+    if find_spec("trimesh") is None:
+        raise InputError([f"{path}: needs trimesh, which is not installed; deploy with `swarm fleet make`"])
     with path.open("rb") as stream:
         data = read_bounded(stream, path)
     try:
@@ -63,10 +66,6 @@ def read_mesh(path: Path) -> Array:
         triangles = _loaded(data, path)
     except InputError:
         raise
-    except ModuleNotFoundError as error:
-        raise InputError(
-            [f"{path}: needs {error.name}, which is not installed; deploy with `swarm fleet make`"]
-        ) from None
     except Exception as error:  # the loaders raise whatever a damaged file makes them meet
         cause = f"{type(error).__name__}: {error}"
         raise InputError([f"{path}: can't be read as a {suffix} mesh ({cause}); export it again"]) from None
