@@ -6,7 +6,6 @@ python tools/pybullet_wheel.py --announce  only say how long that will take, and
 
 from __future__ import annotations
 
-import glob
 import os
 import platform
 import shutil
@@ -14,11 +13,13 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 # With these flags PyBullet runs as fast as its published wheels. With -O0, a run costs up to 1.5 times as much.
-FLAGS = "-O1 -g0"
-FILES = 300  # that PyBullet 3.2.7 compiles
-CPU_MINUTES = 16  # for the whole installation, at 2 GHz
+FLAGS = "-O1 -g0 -w"
+VERSION = "3.2.7"  # whose files pybullet_setup.py knows
+FILES = 92  # that it compiles
+CPU_MINUTES = 13  # for the whole installation, at 2 GHz
 QUICKER = "'make demo ENGINE=mujoco' needs no C++ compiler, and takes about 3 minutes"
 
 
@@ -40,26 +41,40 @@ def announce() -> None:
     print(f"The installation takes about {minutes} minutes, because it compiles PyBullet once.\n{QUICKER}.")
 
 
-def fetch(folder: str) -> None:
-    """Get the wheel, and print each tenth of a compilation. Exit with the compiler's last lines if it fails."""
-    command = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--prefer-binary", "-w", folder, "pybullet"]
-    with tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryFile("w+") as output:
-        variables = os.environ | {"CFLAGS": FLAGS, "CXXFLAGS": FLAGS, "TMPDIR": scratch}
-        shown = 0
-        with subprocess.Popen(command, env=variables, stdout=output, stderr=subprocess.STDOUT) as pip:
-            while pip.poll() is None:
-                time.sleep(2.0)
-                compiled = len(glob.glob(f"{scratch}/pip-*/pybullet*/build/temp*/**/*.o", recursive=True))
-                if compiled >= shown + FILES // 10:
-                    shown = compiled
-                    print(f"      PyBullet: {compiled} of about {FILES} files are compiled", flush=True)
-        if pip.returncode:
+def run(arguments: list[str], scratch: Path) -> None:
+    """Run Python in `scratch`, and print each fifth of a compilation. Exit with its last lines if it fails."""
+    variables = os.environ | {"CFLAGS": FLAGS, "CXXFLAGS": FLAGS, "PYTHONPATH": str(scratch / "tools")}
+    shown = 0
+    with (
+        tempfile.TemporaryFile("w+") as output,
+        subprocess.Popen([sys.executable, *arguments], cwd=scratch, env=variables, stdout=output, stderr=output) as job,
+    ):
+        while job.poll() is None:
+            time.sleep(0.5)
+            compiled = len(list(scratch.glob("pybullet-*/build/temp*/**/*.o")))
+            if compiled >= shown + FILES // 5:
+                shown = compiled
+                print(f"      PyBullet: {compiled} of about {FILES} files are compiled", flush=True)
+        if job.returncode:
             output.seek(0)
             sys.exit(f"{''.join(output.readlines()[-20:])}PyBullet could not be installed. {QUICKER}.")
+
+
+def fetch(folder: Path) -> None:
+    with tempfile.TemporaryDirectory() as name:
+        scratch = Path(name)
+        download = ["-m", "pip", "download", "--no-deps", "--no-build-isolation", f"pybullet=={VERSION}"]
+        if has_wheel():
+            run([*download, "--dest", str(folder)], scratch)
+            return
+        run(["-m", "pip", "install", "--no-compile", "--target", "tools", "setuptools"], scratch)
+        run(download, scratch)
+        shutil.unpack_archive(scratch / f"pybullet-{VERSION}.tar.gz", scratch)
+        run([str(Path(__file__).with_name("pybullet_setup.py").resolve()), f"pybullet-{VERSION}", str(folder)], scratch)
 
 
 if __name__ == "__main__":
     if sys.argv[1] == "--announce":
         announce()
     else:
-        fetch(sys.argv[1])
+        fetch(Path(sys.argv[1]).resolve())
