@@ -84,10 +84,10 @@ install_wheel() {
     [[ $version == *"compiled, $2 build"* ]]
 }
 
-# Run make in the venv `jazzy`, with the physics engine ENGINE. The first call installs the dependencies, and the package without compiling it.
+# Run make in the venv `jazzy`. The first call installs the dependencies with PyBullet, and the package without compiling it.
 make_in() {
     copy_clone uncompiled
-    local settings=(--no-print-directory VENV="$work/jazzy" PACKAGE="$work/uncompiled" ENGINE="$ENGINE")
+    local settings=(--no-print-directory VENV="$work/jazzy" PACKAGE="$work/uncompiled")
     [ -d "$work/jazzy" ] || SWARM_COMPILED=0 make -C "$clone" "${settings[@]}" install
     make -C "$1" "${settings[@]}" "${@:2}"
 }

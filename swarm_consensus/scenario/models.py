@@ -36,12 +36,30 @@ FIELDS = {  # world-file key: attribute of the model
 _ERROR_PER_M = {"rover": (2.0 / 7.0, 0.15), "multirotor": (0.0, 0.08)}
 CALM = 4.0  # m/s, the wind in which the multirotors of the presets have flown
 _ERROR_IN_WIND = 0.4  # m per m/s beyond that
+IN_DOWNWASH = 0.35  # m, tracking error bound of a Crazyflie below two others
 LEAST_SILENCE = 0.3  # s, the shortest command timeout that the MAVLink driver accepts
 RECTANGLE_ERROR = 0.05  # m, default position error of a rectangle: in a passage, no tracking error bound covers it
 
 
 def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
     """Return the model that the world file defines, or else the preset. Raises `Unread` if there is neither."""
+    model = _in_still_air(scenario, vehicle)
+    if is_in_downwash(scenario, vehicle):
+        return replace(model, tracking=max(model.tracking, IN_DOWNWASH))
+    return model
+
+
+def is_in_downwash(scenario: Scenario, vehicle: str) -> bool:
+    """Return whether a vehicle is a Crazyflie that may fly below others, and has no tracking error bound of its own."""
+    if not scenario.control.stacked_flight:
+        return False
+    described = scenario.vehicles.get(vehicle)
+    if described is None:
+        return vehicle == "crazyflie"
+    return described.like == "crazyflie" and described.tracking_m is None
+
+
+def _in_still_air(scenario: Scenario, vehicle: str) -> VehicleModel:
     described = scenario.vehicles.get(vehicle)
     known = presets()
     if described is None and vehicle in known:

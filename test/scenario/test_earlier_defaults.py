@@ -2,6 +2,7 @@
 
 import json
 import zlib
+from dataclasses import replace as replaced
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.flight.checks.stacking import is_stacked
+from swarm_consensus.robot.presets import presets
 from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.placement import placed_roster
 from swarm_consensus.scenario.reading.find import folder_version, load
@@ -60,6 +62,14 @@ def test_fleet_folder_keeps_its_meaning_and_fingerprint_and_says_what_would_be_s
     assert fingerprint_of(scenario, placed_roster(scenario)).digest.hex() == FINGERPRINT
     assert all(words in caplog.text for words in ("stacked flight on", "obstacles[0]", "occurrences of water"))
     assert parse(dump(scenario), "a new folder") == scenario
+
+
+@pytest.mark.parametrize(("version", "bound"), [(3, 0.2), (4, 0.35)])
+def test_crazyflies_in_stacked_flight_allow_for_downwash_except_in_an_earlier_folder(tmp_path, caplog, version, bound):
+    world = WORLD.replace("copter_450", "crazyflie") + "control: {stacked_flight: true}\n"
+    scenario = load(stored(tmp_path, world, fleet(version)), moves=True)
+    assert {robot.model for robot in placed_roster(scenario)} == {replaced(presets()["crazyflie"], tracking=bound)}
+    assert ("downwash" in caplog.text) == (version == 3)
 
 
 def test_new_folder_has_the_safe_defaults(tmp_path, caplog):

@@ -131,7 +131,7 @@ def test_the_shield_takes_a_crazyflie_around_another_instead_of_over_it(physics)
 @ENGINES
 @pytest.mark.parametrize(
     ("vehicle", "gap"),
-    [({"like": "crazyflie", "tracking_m": 0.35}, 0.86), ({"like": "multirotor"}, 0.56), ({"like": "copter_450"}, 1.75)],
+    [({"like": "crazyflie"}, 0.86), ({"like": "multirotor"}, 0.56), ({"like": "copter_450"}, 1.75)],
 )
 def test_downwash_breaks_no_bound_in_a_stack_of_three_at_its_least_spacing(physics, vehicle, gap):
     stack = [[0, 0, 1.5 + gap * level] for level in range(3)]

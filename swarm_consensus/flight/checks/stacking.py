@@ -68,7 +68,6 @@ def stacking_notes(scenario: Scenario) -> Iterator[str]:
         )
     if is_stacked(scenario):
         yield "control.stacked_flight is true: a drone whose radio or node fails may land on a robot below it"
-        yield "control.stacked_flight is true: downwash adds to the tracking error; give a Crazyflie tracking_m: 0.35"
 
 
 def stacked_starts(scenario: Scenario) -> str:

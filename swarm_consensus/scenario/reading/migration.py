@@ -12,11 +12,11 @@ from typing import Any
 from msgspec import convert
 from msgspec.structs import replace
 
-from swarm_consensus.robot.presets import CAUTIOUS
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.robot.presets import CAUTIOUS, presets
+from swarm_consensus.scenario import Scenario, Vehicle
 from swarm_consensus.scenario.extensions import CheckRow, row_findings
 from swarm_consensus.scenario.ground import band_of
-from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.models import IN_DOWNWASH, is_in_downwash, models_of
 from swarm_consensus.scenario.world import USUAL_HEIGHT, top_of
 
 DERIVED_SINCE = 3  # version from which a vehicle's omitted values follow from its size and speed
@@ -46,7 +46,8 @@ def migrated(content: dict[str, Any], version: int | None) -> Scenario:
         scenario = replace(scenario, agreement=replace(agreement, jobs=jobs))
     given = zip(scenario.obstacles, content.get("obstacles", ()), strict=True)
     obstacles = [each if "height_m" in keys else replace(each, height_m=USUAL_HEIGHT) for each, keys in given]
-    return replace(_with_implied_stacking(scenario), armed=scenario.armed is not False, obstacles=obstacles)
+    scenario = _without_downwash(_with_implied_stacking(scenario))
+    return replace(scenario, armed=scenario.armed is not False, obstacles=obstacles)
 
 
 def _with_implied_stacking(scenario: Scenario) -> Scenario:
@@ -58,6 +59,15 @@ def _with_implied_stacking(scenario: Scenario) -> Scenario:
     return scenario
 
 
+def _without_downwash(scenario: Scenario) -> Scenario:
+    """Give Crazyflies in stacked flight the tracking error bound of their preset, as releases up to 0.6.0 do."""
+    preset, vehicles = Vehicle(kind="multirotor", like="crazyflie"), dict(scenario.vehicles)
+    for name in dict.fromkeys([*vehicles, *(entry.vehicle for entry in scenario.robots)]):
+        if is_in_downwash(scenario, name):
+            vehicles[name] = replace(vehicles.get(name, preset), tracking_m=presets()["crazyflie"].tracking)
+    return replace(scenario, vehicles=vehicles)
+
+
 def safer_if_new(scenario: Scenario, version: int | None) -> Iterator[str]:
     """Yield what the migrated world of a fleet folder permits, although its author may never have chosen it."""
     if not is_migrated(version):
@@ -66,6 +76,12 @@ def safer_if_new(scenario: Scenario, version: int | None) -> Iterator[str]:
         yield (
             "its starts or goals have switched stacked flight on, so a failed drone may land on another robot; "
             "move them apart or write control.stacked_flight: true, and run 'swarm fleet make' on your world file"
+        )
+    likes = [each for each in scenario.vehicles.values() if each.like == "crazyflie"]
+    if scenario.control.stacked_flight and any((each.tracking_m or 0.0) < IN_DOWNWASH for each in likes):
+        yield (
+            f"its Crazyflies may fly above each other, where downwash causes tracking errors of {IN_DOWNWASH:g} m; "
+            "new folders allow for that, so run 'swarm fleet make' on your world file"
         )
     if bursts := [job.name for job in getattr(scenario.agreement, "jobs", ()) if job.missed == "each"]:
         yield (

@@ -18,6 +18,8 @@ from swarm_consensus.utilities.arrays import Array
 WHEELS = [0, 1]  # joints, left and right
 _LEVEL = [0.0, 0.0, 0.0, 1.0]
 _FASTEST = 1000.0  # rad/s, in place of PyBullet's own limit on joints
+# PyBullet keeps the last four points on which a tyre has rolled. Solving for them would double the cost of a step.
+_LIFTED = 2e-5  # m above the ground, from which such a point is ignored
 
 
 def add_rover(client: int, robot: PlacedRobot, build: Build) -> int:
@@ -52,7 +54,14 @@ def add_rover(client: int, robot: PlacedRobot, build: Build) -> int:
     set_up_robot(client, body, build.chassis_mass, build.inertia)
     pybullet.setCollisionFilterGroupMask(body, -1, CHASSIS, ~ROUGH, client)
     for wheel in WHEELS:
-        pybullet.changeDynamics(body, wheel, lateralFriction=GRIP, maxJointVelocity=_FASTEST, physicsClientId=client)
+        pybullet.changeDynamics(
+            body,
+            wheel,
+            lateralFriction=GRIP,
+            maxJointVelocity=_FASTEST,
+            contactProcessingThreshold=_LIFTED,
+            physicsClientId=client,
+        )
         pybullet.setCollisionFilterGroupMask(body, wheel, WHEEL, ROUGH, client)
     return body
 
