@@ -39,6 +39,7 @@ class RelaySchedule:
         self._learnt: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # when each item came
         self._source: vec[i64] = vec[i64]([0] * ROWS)  # from which neighbour
         self._told: vec[i64] = vec[i64]([0] * ROWS)  # how often it was sent
+        self._sent: vec[i64] = vec[i64]([_LONG_AGO] * ROWS)  # when one of its robot was last sent
         self._due: vec[i64] = vec[i64]([0] * ROWS)  # when it may be sent again
         self.wanted = 0  # bitmap of the items that a neighbour wanted at the last `choose`
 
@@ -75,8 +76,12 @@ class RelaySchedule:
         """Return whether a robot was received directly in the last few frames."""
         return self._now - self._heard[robot] < _KEPT
 
-    def choose(self, most: int, is_news: Callable[[int], bool]) -> list[int]:
-        """Return at most `most` items for this frame, among those for which `is_news`. Call it once per frame."""
+    def choose(self, most: int, is_news: Callable[[int], bool], lasts: Callable[[int], int] | None = None) -> list[int]:
+        """Return at most `most` items for this frame, among those for which `is_news`. Call it once per frame.
+
+        If more are wanted, those come first that have waited longest. With `lasts`, which gives the frames for which an
+        item serves, it is those whose last transmission expires first.
+        """
         once = twice = 0
         for neighbour in self._neighbours.copy():
             request = self._requests[neighbour]
@@ -93,10 +98,12 @@ class RelaySchedule:
                 continue
             is_for_source = not twice >> robot & 1 and self._requests[self._source[robot]] >> robot & 1
             if robot != self._own and not (is_for_source and self.age(robot) < _AGAIN) and is_news(robot):
-                due.append((self._told[robot], self._learnt[robot], robot))
+                since = self._learnt[robot] if lasts is None else self._sent[robot] + lasts(robot)
+                due.append((self._told[robot], since, robot))
         chosen = [item[2] for item in sorted(due)[:most]]
         for robot in chosen:
             self._told[robot] += 1
+            self._sent[robot] = self._now
             self._due[robot] = self._now + (_AGAIN if self._told[robot] >= TOLD else 1 if is_sparse else 3)
         self._now += 1
         return chosen

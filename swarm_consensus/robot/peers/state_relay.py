@@ -76,7 +76,7 @@ class StateRelay:
     def messages(self) -> tuple[Raw, ...]:
         """Return the states that this frame relays, in whole millimetres, as messages."""
         peers, places, placed = self._peers, self._peers.places, self._peers.heard
-        chosen = self.schedule.choose(RELAYED, self._is_news)
+        chosen = self.schedule.choose(RELAYED, self._is_news, self._patience)
         self._frames += 1
         turn, phase = divmod(self._frames + self._own, UNASKED)
         if placed and not chosen and not phase:
