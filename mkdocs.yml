@@ -63,6 +63,7 @@ nav:
   - Swarm control:
       - laws.md
       - tutorials/paper.md
+      - how-to/paper-laws.md
       - how-to/lab.md
       - how-to/formation.md
       - how-to/agree.md

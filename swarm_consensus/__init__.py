@@ -13,7 +13,7 @@ Steer four robots straight at each other; their safety filters keep them apart::
     paths = sim.series()["path"]  # (ticks, n, 3) m
 
 `run_world` runs a world as ``swarm run`` does, and `load_run` reads its folder. `parallel_env` and `vector_env` are
-for learning. `Situation`, `PreferredVelocity` and `law` are for your own behaviours, `System` is for your own systems,
+for learning. `Situation`, `Control` and `law` are for your own laws, `System` is for your own systems,
 and `Member` gives your own robots locks, a replicated log and jobs. These names are imported on first use.
 """
 
@@ -24,6 +24,7 @@ from swarm_consensus import compiled as compiled
 __version__ = "0.7.0"
 
 _PUBLIC = {
+    "Control": "motion.control.Control",
     "Goal": "robot.messages.Goal",
     "InputError": "errors.InputError",
     "Member": "agreement.member.member.Member",

@@ -13,6 +13,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.overruns import Overruns
 from swarm_consensus.run.run_record import Run
+from swarm_consensus.run.unshielded import agent_class
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.simulation.engine import Engine
 
@@ -58,6 +59,7 @@ def run(options: Options, console: Console | None = None, drive: Drive | None = 
 def _drive(disks: Disks, options: Options, simulation: Engine, folder: Path) -> tuple[str, ...]:
     if options.transport == "memory":
         overruns = None if options.tick_budget is None else Overruns(options.tick_budget)
-        run_in_memory(simulation, realtime=options.pace == "realtime", disks=disks, overruns=overruns)
+        is_paced, make_agent = options.pace == "realtime", agent_class(options.shield)
+        run_in_memory(simulation, realtime=is_paced, make_agent=make_agent, disks=disks, overruns=overruns)
         return () if overruns is None else (overruns.note(),)
     return run_dds(simulation, folder / "world.yaml", processes=options.processes, pace=options.pace, disks=disks)

@@ -26,7 +26,7 @@ LAYERS = [
     {"scenario", "vehicles"},
     {"simulation"},
     {"evaluation"},
-    {"scanners", "flight"},
+    {"scanners", "flight", "laws"},
     {"rovers", "territories"},
     {"systems"},
     {"run"},

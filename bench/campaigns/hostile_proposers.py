@@ -2,8 +2,9 @@
 
 ``python bench/campaigns/hostile_proposers.py [RUNS]`` runs 1,000 random worlds with loss and outages. Each proposer
 switches at random between attacks (ramming, fleeing and driving at walls, at up to 10^12 times the speed limit) and
-faults: NaN, wrong shapes and types, exceptions, forged messages, and writes to every array that it was handed. The same
-worlds then run without the shield. Exit status 1 if a run with the shield fails, or if its robots hardly move.
+faults: NaN, wrong shapes and types, exceptions, forged messages, and writes to every array that it was handed. The
+behaviour attacks with velocities, accelerations, and speeds with yaw rates. The same worlds then run without the
+shield. Exit status 1 if a run with the shield fails, or if its robots hardly move.
 
 Seeds 280 and 742 lose a link if a system can write to the clearances of links. The tests check that both keep their
 links.
@@ -23,7 +24,7 @@ from joblib import Parallel, delayed
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.run.rl.episode import NoShield
+from swarm_consensus.run.unshielded import NoShield
 from swarm_consensus.safety.shield import Shield
 
 LEAST_TRAVEL = 1.0  # m per robot

@@ -43,7 +43,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.vehicle import LEASH, VehicleModel
 from swarm_consensus.scenario import (
-    Control,
+    ControlSection,
     Expect,
     Fault,
     Gust,
@@ -202,7 +202,7 @@ def _drawn(rng: np.random.Generator, stronger: float) -> Scenario | None:
     kinds = [names[int(rng.integers(len(names)))] for _ in range(count)]
     models = [VEHICLES.get(kind) or _model(vehicles[kind]) for kind in kinds]
     reach, radius = (np.array([getattr(model, name) for model in models]) for name in ("reach", "radius"))
-    control = Control(rate_hz=rate, margin_m=max(0.1, 0.51 * max(model.speed for model in models) / rate))
+    control = ControlSection(rate_hz=rate, margin_m=max(0.1, 0.51 * max(model.speed for model in models) / rate))
     apart = (reach + radius)[:, None] + (reach + radius)[None]
     widest = float(apart.max())
     ways = max(model.stopping(model.speed) for model in models)

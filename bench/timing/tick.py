@@ -17,7 +17,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.identity import Sealing
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.scenario import Control, Mission, Obstacle, Radio, Robot, Scenario, Security, Vehicle
+from swarm_consensus.scenario import ControlSection, Mission, Obstacle, Radio, Robot, Scenario, Security, Vehicle
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import place
@@ -48,7 +48,7 @@ def scene(vehicle: Vehicle, seal: Sealing = "none") -> Scenario:
             )
             for i, (x, y) in enumerate(spots)
         ],
-        control=Control(),
+        control=ControlSection(),
         mission=Mission(goal_m=[6.0, 1.0]),
         security=Security(seal=seal),
         duration_s=1.0,

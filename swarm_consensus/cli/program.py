@@ -161,6 +161,7 @@ def _add_run(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--tick-budget", type=seconds, metavar="S", help="charge each S of a tick's CPU time as one missed tick"
     )
+    parser.add_argument("--no-shield", action="store_true", help="a baseline in memory, without the safety filter")
     parser.add_argument("--out", metavar="DIR", help="run folder (default: runs/<world>-seed<seed>)")
     parser.add_argument("--gui", action="store_true", help="show the PyBullet world in a window")
     parser.add_argument("--video", action="store_true", help="record the PyBullet or MuJoCo world to video.mp4")
@@ -263,12 +264,13 @@ def _run(args: argparse.Namespace) -> int:
     physics = args.physics or usual_physics()
     if not args.physics and physics == "kinematic":
         console.print("note: neither pybullet nor mujoco is installed, using kinematic instead of rigid bodies")
+    may_use_dds = args.tick_budget is None and not args.no_shield
     options = Options(
         world=args.world,
         robots=args.robots,
         seed=args.seed,
         transport=args.transport
-        or ("dds" if args.tick_budget is None and _installed("rclpy", "dds", "memory", console) else "memory"),
+        or ("dds" if may_use_dds and _installed("rclpy", "dds", "memory", console) else "memory"),
         processes=args.processes,
         pace=args.pace,
         physics=physics,
@@ -280,6 +282,7 @@ def _run(args: argparse.Namespace) -> int:
         tick_budget=args.tick_budget,
         vehicle=args.vehicle,
         overwrite=False,
+        shield=not args.no_shield,
     )
     result = run(options, console)
     show(result, console)

@@ -22,6 +22,7 @@ def add_sweep(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--robots", type=_counts, default=[None], metavar="N,M", help=counts)
     add_vehicle(parser)
     parser.add_argument("--physics", choices=get_args(Physics), default="kinematic", help="default: kinematic")
+    parser.add_argument("--no-shield", action="store_true", help="a baseline without the safety filter")
     parser.add_argument(
         "--jobs", type=whole(1), default=os.cpu_count() or 1, metavar="N", help="parallel runs (default: all cores)"
     )
@@ -74,6 +75,7 @@ def _sweep(args: argparse.Namespace) -> int:
         plot_scale=args.plot_scale,
         resume=args.resume,
         tabulates=varies,
+        shield=not args.no_shield,
     )
     runs = results.keep(
         partial(varied_runs, worlds, args.seeds, args.physics, args.jobs, args.cluster, results.request, results.code)

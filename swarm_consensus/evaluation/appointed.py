@@ -6,11 +6,14 @@ from collections.abc import Iterator, Sequence
 
 from swarm_consensus.evaluation.airtime import AirtimeJudge
 from swarm_consensus.evaluation.assumptions import AssumptionJudge
+from swarm_consensus.evaluation.body_series import BodyJudge
 from swarm_consensus.evaluation.extensions import evaluation_extensions
 from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.landings import SortieJudge
 from swarm_consensus.evaluation.law import LawJudge
+from swarm_consensus.evaluation.law_causes import CauseJudge
+from swarm_consensus.evaluation.law_logs import LoggedValueJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.systems import systems_of
@@ -43,10 +46,20 @@ class FaultJudge(Judge):
             yield f"{name} stopped at {time:.2f} s: {fault}"
 
 
+def motion_judges(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Judge, ...]:
+    """Return the evaluators that record the bodies and a motion law, in a simulation and in a real sortie."""
+    return (
+        BodyJudge(len(robots)),
+        LawJudge(scenario, robots),
+        CauseJudge(scenario, robots),
+        LoggedValueJudge(len(robots)),
+    )
+
+
 def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> tuple[Judge, ...]:
     """Return the evaluators of a validated scenario in verdict order; they report events to `tell`."""
     expect = scenario.expect
-    judges: list[Judge] = [FaultJudge(robots), LawJudge(scenario, robots)]
+    judges: list[Judge] = [FaultJudge(robots), *motion_judges(scenario, robots)]
     if scenario.power_faults or scenario.control.starts == "anywhere":
         judges.append(HandlingJudge(robots, tell))
     if scenario.radio.rate_mbit_s is not None:

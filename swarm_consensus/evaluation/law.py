@@ -35,6 +35,8 @@ _UNSATURATED = 0.999  # share of the speed limit, below which a law has not clip
 _LINEAR = 0.99  # share of a law's squared velocities that -k L x must explain, for a fitted gain
 _FASTER = 1.1  # factor on the predicted rate, from which the note explains a measured one
 _EARLY = ", which holds only once the faster modes have vanished"
+_FALLEN = 0.9  # share of its first value, below which the disagreement has fallen
+_APART = 0.2  # m, RMS, from which the drones' altitudes differ
 _STEADY = 0.02  # share of the ticks by which an edge may differ from being always or never present
 
 
@@ -52,14 +54,20 @@ class LawJudge(Judge):
         count, mission = len(robots), scenario.mission
         self._scenario = scenario
         self._names = [robot.name for robot in robots]
-        self._models = [robot.model for robot in robots]
+        self._ahead = [(row, robot.model) for row, robot in enumerate(robots) if robot.model.offset]
         self._schedule = schedule_of(scenario)
         has_offsets = mission.behaviour not in SHIPPED and len(mission.slots_m) == count
-        self._offsets = slots_of(mission.slots_m)[:, :2] if has_offsets else np.zeros((count, 2))
+        self._offsets = slots_of(mission.slots_m) if has_offsets else np.zeros((count, 3))
+        self._axes = mission.dimensions or 2  # in which the rate is measured
+        self._flies = np.array([robot.model.dims == 3 for robot in robots])
         self._ticks = 0
         self._velocities: list[Column] = []  # one for each of `STAGES`
         self._graph = _UsedGraph(count)
         self._disagreement: Column | None = None
+        self._horizontal: Column | None = None  # the same without altitudes, if the world file leaves that open
+        self._first = math.nan  # m, the first disagreement in the law's dimensions
+        self._last = math.nan
+        self._vertical = 0.0  # m, the last RMS distance of the drones from their mean altitude
         self._meter = DecayMeter()
         self._gain = gain_of(scenario)  # 1/s, as the world file states it
         self._fit = _GainFit()
@@ -84,6 +92,8 @@ class LawJudge(Judge):
             column.append(velocities[stage])
         if self._disagreement is None and any(step.neighbours for step in steps if step is not None):
             self._disagreement = self._column()
+            if self._scenario.mission.dimensions is None and self._flies.sum() > 1:
+                self._horizontal = self._column()
         if self._disagreement is not None:
             self._graph.add(steps)
             if is_consensus(self._scenario) and any(step.is_users for step in steps if step is not None):
@@ -107,19 +117,37 @@ class LawJudge(Judge):
     def _measure(self, record: TickRecord, velocities: Array, column: Column) -> None:
         self._has_failure = self._has_failure or not record.alive.all()
         states = (self._followed_points(record.truth) - self._offsets)[record.alive]
-        disagreement = math.sqrt(states.var(axis=0).sum()) if len(states) else math.nan
+        count = len(states) or math.nan
+        horizontal = math.sqrt(_scatter(states[:, :2]) / count)
+        self._vertical = math.sqrt(_scatter(states[self._flies[record.alive], 2]) / count)
+        spatial = math.hypot(horizontal, self._vertical)
+        disagreement = self._last = spatial if self._axes == 3 else horizontal
+        self._first = disagreement if math.isnan(self._first) else self._first
         own, _, filtered = velocities[:, record.alive]
         is_unchanged = bool((length(filtered - own) <= _UNCHANGED * length(own) + _SLOW).all())
-        column.append(disagreement)
+        column.append(disagreement if self._horizontal is None else spatial)
+        if self._horizontal is not None:
+            self._horizontal.append(horizontal)
         self._meter.add(record.time, disagreement, is_unchanged and disagreement > _NOISE)
         if is_unchanged and not self._has_failure and (length(own) < self._speeds).all():
-            setpoints = np.array([status.reference[:2] for status in record.status if status is not None])
-            self._fit.add(own[:, :2], -self._graph.laplacian @ (setpoints - self._offsets))
+            setpoints = np.array([status.reference for status in record.status if status is not None])
+            pulls = -laplacians(self._weights(record.tick) * self._graph.edges) @ (setpoints - self._offsets)
+            self._fit.add(own[:, : self._axes], pulls[:, : self._axes])
+
+    def _weights(self, tick: int) -> Array | float:
+        """Return the weights of the graph that is in force at a tick, (n, n), or 1 if it has none."""
+        schedule = self._schedule
+        if schedule is None or not schedule.weights or schedule.count != len(self._names):
+            return 1.0
+        matrix = schedule.weights[tick // schedule.dwell % len(schedule.weights)]
+        return np.array(matrix) if matrix else 1.0
 
     def _followed_points(self, truth: Truth) -> Array:
-        """Return the true positions of the points that the law moves, (n, 2) m: ahead of the axle for some rovers."""
-        poses = zip(self._models, truth.position, truth.orientation, strict=True)
-        return np.array([followed_point(model, at, heading_of(turn))[:2] for model, at, turn in poses])
+        """Return the true positions of the points that the law moves, (n, 3) m: ahead of the axle for some rovers."""
+        points = truth.position.copy()
+        for row, model in self._ahead:
+            points[row] = followed_point(model, points[row], heading_of(truth.orientation[row]))
+        return points
 
     def _predicted(self) -> float:
         """Return the rate, 1/s, that the graph's Laplacian predicts; NaN if it says nothing about this run."""
@@ -145,6 +173,8 @@ class LawJudge(Judge):
         if self._disagreement is not None:
             found["law_graph"] = self._graph.shares()
             found["disagreement"] = self._disagreement
+            if self._horizontal is not None:
+                found["disagreement_horizontal"] = self._horizontal
             found["disagreement_rate"] = np.array([self._predicted(), *self._decay()])
         return found
 
@@ -152,7 +182,9 @@ class LawJudge(Judge):
         if self._disagreement is None:
             return {}
         rates = {"predicted_rate_1_s": self._predicted(), "measured_rate_1_s": self._decay().rate}
-        return {name: rate for name, rate in rates.items() if math.isfinite(rate)}
+        found = {name: rate for name, rate in rates.items() if math.isfinite(rate)}
+        shown = 3 if self._horizontal is not None else self._axes
+        return found | {"disagreement_dimensions": shown} | ({"rate_dimensions": self._axes} if found else {})
 
     def notes(self) -> Iterator[str]:
         if self._first_turn is not None:
@@ -162,8 +194,17 @@ class LawJudge(Judge):
                 f"by up to {math.degrees(self._widest_turn):.0f} degrees, first on {self._first_turn.robot} at "
                 f"{self._first_turn.time:.2f} s; to run the law as it is, set mission.assist to false"
             )
-        if self._disagreement is None or not math.isfinite(predicted := self._predicted()):
-            return
+        if self._horizontal is not None and is_consensus(self._scenario) and self._vertical > _APART:
+            yield (
+                f"consensus has acted in the plane, and the drones end {self._vertical:.2f} m RMS apart in altitude, "
+                "which the series disagreement includes; set mission.dimensions to 3 to gather them, or to 2"
+            )
+        if self._disagreement is not None and math.isfinite(predicted := self._predicted()):
+            yield self._on_rate(predicted)
+
+    def _on_rate(self, predicted: float) -> str:
+        is_partial = self._axes == 2 and self._vertical > _APART
+        subject = "the horizontal disagreement" if is_partial else "the disagreement"
         gain = (
             f"a gain of {self._gain:g}"
             if self._gain
@@ -174,9 +215,19 @@ class LawJudge(Judge):
         if math.isfinite(decay.rate):
             early = _EARLY if decay.rate > _FASTER * predicted else ""
             window = f"from {decay.start:.1f} to {decay.end:.1f} s"
-            yield f"the disagreement fell at {decay.rate:.3g} 1/s {window}; {prediction}{early}"
-        else:
-            yield f"{prediction}, but the disagreement did not fall while the law ran unchanged"
+            return f"{subject} fell at {decay.rate:.3g} 1/s {window}; {prediction}{early}"
+        if self._last < _FALLEN * self._first:
+            return (
+                f"{prediction}; {subject} fell from {self._first:.3g} to {self._last:.3g} m, but no rate could be "
+                "measured: the law's commands were seldom followed unchanged"
+            )
+        return f"{prediction}, but {subject} did not fall"
+
+
+def _scatter(points: Array) -> float:
+    """Return the sum of the squared distances of points, (n,) or (n, d) m, from their mean."""
+    deviations = (points - points.sum(axis=0) / max(len(points), 1)).ravel()
+    return float(deviations @ deviations)
 
 
 class _GainFit:
@@ -186,7 +237,7 @@ class _GainFit:
         self._products = np.zeros((2, 2))  # sums of the products of u and -L x
 
     def add(self, commands: Array, pulls: Array) -> None:
-        """Add the values of u, m/s, and of -L x, m, in one tick; shape (n, 2) each."""
+        """Add the values of u, m/s, and of -L x, m, in one tick; shape (n, d) each."""
         both = np.array((commands.ravel(), pulls.ravel()))
         self._products += both @ both.T
 
@@ -204,7 +255,7 @@ class _UsedGraph:
         self._counts = np.zeros((count, count))  # without the `_pending` ticks
         self._driven = np.zeros(count)  # ticks in which each robot's law has run
         self._latest = [""] * count  # `LawStep.neighbours`
-        self._edges = np.zeros((count, count))  # the same as a matrix
+        self.edges = np.zeros((count, count))  # the same as a matrix
         self._pending = 0  # ticks for which that has been the same
 
     def add(self, steps: Sequence[LawStep | None]) -> None:
@@ -213,18 +264,13 @@ class _UsedGraph:
             self._counts, self._driven = self._totals()
             self._latest = graph
             known = (1 << len(graph)) - 1  # a flight record may name robots that were added after its world file
-            self._edges = adjacency_of([int(bitmap or "0", 16) & known for bitmap in graph])
+            self.edges = adjacency_of([int(bitmap or "0", 16) & known for bitmap in graph])
             self._pending = 0
         self._pending += 1
 
-    @property
-    def laplacian(self) -> Array:
-        """The Laplacian of the last tick's graph, (n, n)."""
-        return laplacians(self._edges)
-
     def _totals(self) -> tuple[Array, Array]:
         is_driven = np.array([bool(bitmap) for bitmap in self._latest])
-        return self._counts + self._pending * self._edges, self._driven + self._pending * is_driven
+        return self._counts + self._pending * self.edges, self._driven + self._pending * is_driven
 
     def shares(self) -> Array:
         """Return the share of its law's ticks in which each robot (row) has listened to each other one, (n, n)."""

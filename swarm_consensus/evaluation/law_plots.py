@@ -12,6 +12,8 @@ from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.drawing import ReportFigure, log_plot, time_axes, tooltip
 from swarm_consensus.evaluation.law import STAGES
+from swarm_consensus.evaluation.law_causes import CAUSE
+from swarm_consensus.evaluation.law_logs import log_figures
 from swarm_consensus.evaluation.plots import BLACK, BLUE, GREY, MOST_NAMED, MOST_ON_MAP, ORANGE, RED, Series
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.graphs import graph_nodes, schedule_of
@@ -21,6 +23,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _UNCHANGED = 1e-3  # m/s
+_LEVEL = 0.05  # m that altitudes add to the disagreement, from which that gets a curve of its own
 _CLIMBS = 0.05  # m/s, from which the vertical velocity gets a plot
 _SHADES = (  # of an edge: least share of the time, opacity and label
     (0.0, 0.2, "under 30 % of the time"),
@@ -30,6 +33,7 @@ _SHADES = (  # of an edge: least share of the time, opacity and label
 _FEW_DECADES = 200.0  # ratio of the ends of a logarithmic axis up to which it has ticks within decades
 _ARROW = 0.07  # unit of an arrow's head, if one graph fills the figure; the nodes are on the unit circle
 _MIDDLE = 0.1  # x up to which a node is at the top or the bottom of that circle
+_CAUSE_BINS = 200
 _PITCH = 3.0  # between the centres of two graphs of a switching one
 
 
@@ -40,10 +44,17 @@ def law_figures(scenario: Scenario, series: Series) -> Iterator[ReportFigure]:
     def has(name: str, *shape: int) -> bool:
         return name in series and series[name].shape == shape
 
+    yield from log_figures(series)
     if has("disagreement", ticks) and has("disagreement_rate", 4):
-        yield ReportFigure("disagreement", "Disagreement: distance from the centroid", partial(disagreement, series))
+        where = (
+            "in space" if scenario.mission.dimensions == 3 or "disagreement_horizontal" in series else "in the plane"
+        )
+        caption = f"Disagreement: distance from the centroid {where}"
+        yield ReportFigure("disagreement", caption, partial(disagreement, series))
     if all(has(name, ticks, count, 3) for name in STAGES) and np.isfinite(series["law_velocity"]).any():
         yield from _velocity_figures(series)
+    if causes := [name for name in series if name.startswith(CAUSE) and has(name, ticks, count)]:
+        yield ReportFigure("law-causes", "Causes of those changes", partial(_causes, series, causes))
     if has("law_graph", count, count):
         yield from _graph_figures(scenario, series)
 
@@ -55,9 +66,17 @@ def disagreement(series: Series, axes: Axes) -> None:
     """
     time = series["time"]
     values = np.where(series["disagreement"] > 0.0, series["disagreement"], np.nan)
+    horizontal = series.get("disagreement_horizontal")
+    if horizontal is not None and not (series["disagreement"] - horizontal > _LEVEL).any():
+        horizontal = None
     predicted, measured, begin, end = series["disagreement_rate"].tolist()
     log_plot(axes, time, values, BLUE, ())
-    axes.lines[-1].set_label(f"measured: {measured:.3g} 1/s" if math.isfinite(measured) else "no rate measured")
+    if horizontal is not None:
+        axes.lines[-1].set(label="in space", color=ORANGE)
+        values = np.where(horizontal > 0.0, horizontal, np.nan)
+        log_plot(axes, time, values, BLUE, [float(np.nanmax(series["disagreement"]))])
+    label = f"measured: {measured:.3g} 1/s" if math.isfinite(measured) else "no rate measured"
+    axes.lines[-1].set_label(label if horizontal is None else f"in the plane, {label}")
     low, high = axes.get_ylim()
     if high < _FEW_DECADES * low:
         ticks = np.outer(axes.get_yticks(), (1.0, 2.0, 5.0)).ravel()
@@ -108,6 +127,20 @@ def _largest_changes(series: Series, axes: Axes) -> None:
         label = f"change by {cause}" if (largest > _UNCHANGED).any() else f"no change by {cause}"
         axes.plot(time, largest, color=colour, label=label, clip_on=False)
     time_axes(axes, "m/s")
+
+
+def _causes(series: Series, names: Sequence[str], axes: Axes) -> None:
+    """Draw a row for each cause, which is the darker at a time, the more robots it concerns."""
+    time = series["time"]
+    bins = np.arange(0, len(time), math.ceil(len(time) / _CAUSE_BINS))
+    widths = np.diff(time[bins], append=time[-1])
+    for row, name in enumerate(names):
+        shares = np.maximum.reduceat(series[name].mean(axis=1), bins)
+        colours = [(BLUE, 0.3 + 0.7 * share) for share in shares[shares > 0.0].tolist()]
+        spans = np.column_stack((time[bins], widths))[shares > 0.0].tolist()
+        axes.broken_barh(spans, (row + 0.45, 0.45), facecolors=colours, linewidth=0)
+        axes.text(0.005, row + 0.4, name.removeprefix(CAUSE), transform=axes.get_yaxis_transform(), va="bottom")
+    axes.set(xlabel="time, s", xlim=(0.0, max(time[-1], 1e-3)), ylim=(max(len(names), 4), 0.0), yticks=[])
 
 
 def _velocity(series: Series, robot: int, axis: int, axes: Axes) -> None:

@@ -131,6 +131,7 @@ _REDUCERS: dict[str, _Reduce] = {
     "time": _samples,
     "path": _path,
     "body_heading": _samples,
+    "heading": _samples,
     "formed": _sums,
     "let_go": _sums,
 }

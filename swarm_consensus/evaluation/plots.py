@@ -31,6 +31,7 @@ MARKERS = {"multirotor": "o", "rover": "s"}  # so that colour is not the only cu
 MOST_NAMED = 12  # robots in a legend
 MOST_ON_MAP = 30  # robots that are labelled at the ends of their paths
 _MOST_ON_NARROW_MAP = 6
+_SMALLEST_FRAME = 2.0  # m, around the paths of a law
 _FEW_LINKS = 40  # up to which all are drawn
 Series = Mapping[str, Any]
 _WALL, _DOCK, _CONTOUR = "#d9d9d9", "#d7efe6", "#b08d57"
@@ -38,7 +39,7 @@ _UNMAPPED: dict[str, Any] = {"fc": f"{RED}30", "ec": RED, "linewidth": 0.6}
 
 
 def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
-    """Draw the map with the paths, the goals and the final radio links."""
+    """Draw the map with the paths, the goals, and the law's graph or else the final radio links."""
     geofence(axes, scenario)
     obstacles(axes, scenario)
     is_narrow = axes.figure.bbox.width < NARROW * axes.figure.dpi
@@ -53,12 +54,18 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     for dock in scenario.docks:
         x, y = dock.position_m[0] + dock.reach_m * np.cos(angle), dock.position_m[1] + dock.reach_m * np.sin(angle)
         axes.fill(x, y, facecolor=_DOCK, edgecolor=GREEN, linestyle=":")
-    _links(axes, series["path"][-1, :, :2], final_links(scenario, series))
+    if edges := law_edges(scenario, series):
+        lines = segments(site_paths(series)[-1, :, :2], edges)
+        axes.plot(*lines.T, color=GREY, linewidth=0.7, alpha=0.7, label="graph of the law")
+    else:
+        _links(axes, series["path"][-1, :, :2], final_links(scenario, series))
     tasks(axes, scenario)
     places(axes, scenario)
     _paths(axes, scenario, series, 0.6 if is_narrow else 1.0)
     goals(axes, scenario, [[x, y] for _, _, x, y in series.get("sent", ()) if np.isfinite(x)])
     axes.margins(0.03)
+    if "law_velocity" in series:
+        frame_motion(axes, scenario, series)
     axes.locator_params(nbins=6 if is_narrow else 10)
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
     if len(series["names"]) <= room:
@@ -78,11 +85,26 @@ def geofence(axes: Axes, scenario: Scenario) -> None:
         axes.clabel(lines, fmt="%g m", fontsize=6)
 
 
-def goals(axes: Axes, scenario: Scenario, ordered: Sequence[Sequence[float]] = ()) -> None:
-    """Draw the mission's goals, waypoints and patrol points, and the `ordered` goals."""
+def frame_motion(axes: Axes, scenario: Scenario, series: Series) -> None:
+    """Limit the axes to the surroundings of the paths and the goals."""
+    points = np.concatenate((site_paths(series)[..., :2].reshape(-1, 2), np.reshape(_goal_points(scenario), (-1, 2))))
+    points = points[np.isfinite(points[:, 0])]
+    if len(points):
+        low, high = points.min(axis=0), points.max(axis=0)
+        longest = max(float(np.max(high - low)), _SMALLEST_FRAME)
+        half, middle = 0.5 * np.maximum(high - low, 0.3 * longest) + 0.1 * longest, 0.5 * (low + high)
+        axes.set(xlim=(middle[0] - half[0], middle[0] + half[0]), ylim=(middle[1] - half[1], middle[1] + half[1]))
+
+
+def _goal_points(scenario: Scenario) -> list[Sequence[float]]:
     mission = scenario.mission
     given = [mission.goal_m or [], *mission.goals_m.values(), *chain(*mission.routes_m.values()), *mission.points_m]
-    if points := [point[:2] for point in (*given, *ordered) if len(point) >= 2]:
+    return [point[:2] for point in given if len(point) >= 2]
+
+
+def goals(axes: Axes, scenario: Scenario, ordered: Sequence[Sequence[float]] = ()) -> None:
+    """Draw the mission's goals, waypoints and patrol points, and the `ordered` goals."""
+    if points := [*_goal_points(scenario), *ordered]:
         axes.plot(*np.array(points).T, "*", color=RED, markersize=9, label="goal")
 
 
@@ -161,9 +183,30 @@ def _pairs(linked: Any) -> list[tuple[int, int]]:
 def _links(axes: Axes, points: Array, links: Sequence[tuple[int, int]]) -> None:
     shown = legible_links(points, links)
     label = "radio link" if len(shown) == len(links) else f"{len(shown)} of {len(links):,} links"
-    ends = points[np.array(shown, dtype=int).reshape(-1, 2)]
-    x, y = (np.column_stack([ends[..., axis], np.full(len(ends), np.nan)]).ravel() for axis in (0, 1))
-    axes.plot(x, y, color=GREY, linewidth=0.5, alpha=0.5, label=label)  # one line with gaps
+    axes.plot(*segments(points, shown).T, color=GREY, linewidth=0.5, alpha=0.5, label=label)
+
+
+def segments(points: Array, pairs: Sequence[tuple[int, int]]) -> Array:
+    """Return the segments between some pairs of points, (n, d), as one line with gaps, (k, d)."""
+    ends = points[np.array(pairs, dtype=int).reshape(-1, 2)]
+    return np.concatenate((ends, np.full_like(ends[:, :1], np.nan)), axis=1).reshape(-1, points.shape[1])
+
+
+def law_edges(scenario: Scenario, series: Series) -> list[tuple[int, int]]:
+    """Return the pairs that a law has joined by ``mission.graph``; none if the world or the law has no graph."""
+    count = len(series["names"])
+    if scenario.mission.graph is None or np.shape(series.get("law_graph", ())) != (count, count):
+        return []
+    return _pairs(series["law_graph"] + series["law_graph"].T > 0.0)
+
+
+def robot_colours(count: int) -> list[str]:
+    """Return a colour for each robot: from the palette if that has enough, and else from a colour map."""
+    if count <= len(PALETTE):
+        return list(PALETTE[:count])
+    from matplotlib import colormaps, colors  # noqa: PLC0415 - slow to import
+
+    return [colors.to_hex(colormaps["turbo"](share)) for share in np.linspace(0.05, 0.95, count)]
 
 
 def looks_of(scenario: Scenario) -> dict[str, tuple[str, str]]:
@@ -177,21 +220,26 @@ def looks_of(scenario: Scenario) -> dict[str, tuple[str, str]]:
 
 
 def _paths(axes: Axes, scenario: Scenario, series: Series, scale: float) -> None:
-    """Draw each path from a hollow marker to a filled one, or to a cross if the robot failed; `scale` sizes them."""
+    """Draw each path from a hollow marker to a filled one, or to a cross if the robot failed; `scale` sizes them.
+
+    Under a motion law each robot has its colour, and else each kind of vehicle.
+    """
     width = scale * (1.0 if len(series["names"]) <= MOST_ON_MAP else 0.5)  # many paths would hide the robots
     vehicle_of = {robot.name: robot.vehicle for robot in scenario.robots}
     names, failed = series["names"].tolist(), _failed(series)
     x, y, _ = np.moveaxis(site_paths(series), -1, 0)
     first = np.isfinite(x).argmax(axis=0)  # on the site
-    for vehicle, (colour, marker) in looks_of(scenario).items():
+    looks, has_law = looks_of(scenario), "law_velocity" in series
+    colours = np.array(robot_colours(len(names)) if has_law else [looks[vehicle_of[name]][0] for name in names])
+    for index, name in enumerate(names):
+        axes.plot(x[:, index], y[:, index], color=colours[index], alpha=0.65, lw=width, gid=tooltip(name))
+    for vehicle, (colour, marker) in looks.items():
         own = np.array([vehicle_of[name] == vehicle for name in names])
-        for index in np.flatnonzero(own):
-            axes.plot(x[:, index], y[:, index], color=colour, alpha=0.65, lw=width, gid=tooltip(names[index]))
-        starts = first[own], np.flatnonzero(own)
-        axes.plot(x[starts], y[starts], marker, color=colour, mfc="white", mew=scale, ms=5 * scale, zorder=3)
-        alive = own & ~failed
-        ends = x[-1, alive], y[-1, alive]
-        axes.plot(*ends, marker, color=colour, mec="white", mew=scale, ms=7 * scale, zorder=3, label=vehicle)
+        starts, alive = (first[own], np.flatnonzero(own)), own & ~failed
+        shape: dict[str, Any] = {"marker": marker, "linewidths": scale, "zorder": 3}
+        axes.scatter(x[starts], y[starts], (5 * scale) ** 2, "white", edgecolors=colours[own].tolist(), **shape)
+        axes.scatter(x[-1, alive], y[-1, alive], (7 * scale) ** 2, colours[alive].tolist(), edgecolors="white", **shape)
+        axes.plot([], [], marker, color=GREY if has_law else colour, mec="white", ms=7 * scale, label=vehicle)
     axes.plot([], [], "o", color=GREY, mfc="white", mew=scale, ms=6 * scale, label="start")
     if (failed & np.isfinite(x[-1])).any():
         label = "switched off" if scenario.control.starts == "anywhere" else "failed"
@@ -206,9 +254,11 @@ def _style(index: int) -> dict[str, Any]:
 def per_robot(axes: Axes, series: Series, values: Array) -> None:
     """Draw one line per robot from values of shape (t, n). Each has a tooltip, and a legend entry if there are few."""
     names = series["names"].tolist()
+    colours = robot_colours(len(names)) if "law_velocity" in series else []  # as their paths have them
     for index, name in enumerate(names):
         label = name if len(names) <= MOST_NAMED else None
-        axes.plot(series["time"], values[:, index], label=label, gid=tooltip(name), **_style(index))
+        style = {"color": colours[index]} if colours else _style(index)
+        axes.plot(series["time"], values[:, index], label=label, gid=tooltip(name), **style)
 
 
 def threshold(axes: Axes, value: float, label: str, linestyle: str = "--") -> None:

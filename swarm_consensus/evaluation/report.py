@@ -27,6 +27,7 @@ from swarm_consensus.evaluation.plots import BLUE, GREEN, GREY, ORANGE, RED, Ser
 from swarm_consensus.evaluation.recovery import recover, reporting_full_disk
 from swarm_consensus.evaluation.replay import linked, own_part, replay, replay_section
 from swarm_consensus.evaluation.series import SeriesFile
+from swarm_consensus.evaluation.space_plots import space_figures
 from swarm_consensus.evaluation.verdict import Verdict, from_json
 from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.basics import LARGEST
@@ -398,7 +399,7 @@ def _sections(
         caption = "Deviation energy from the lattice"
         motion.append(figure("deviation-energy", caption, plots.over_time, "energy", "energy / d²"))
     own = [
-        ("Overview", [paths]),
+        ("Overview", [paths, *space_figures(scenario, series)]),
         ("Motion law", list(law_figures(scenario, series))),
         ("Safety", safety),
         ("Network", network),

@@ -20,7 +20,7 @@ from swarm_consensus import __version__, compiled
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.life.local_orders import LocalOrder
-from swarm_consensus.robot.messages import Goal, Status, TickInput, VelocityCommand
+from swarm_consensus.robot.messages import Goal, LawStep, Status, TickInput, VelocityCommand
 from swarm_consensus.safety.config import Peer
 from swarm_consensus.scenario.roster import MOST_ROBOTS
 
@@ -90,7 +90,8 @@ class Ticked(RecordedEvent, tag=1):
     frame: bytes
     packed_status: Raw  # decoded apart, so that a status which this version cannot read loses no input
     reports: dict[str, str]  # `Status.reports` as status keys
-    status: Status | None = None  # not stored: the reader makes it from those two
+    law: LawStep | None = None  # of a user's law, in every tick; the status has it only twice per second
+    status: Status | None = None  # not stored: the reader makes it from `packed_status` and `reports`
 
     def __post_init__(self) -> None:
         odometry = self.input.odometry

@@ -108,7 +108,9 @@ class RecordedAgent(Agent):
         if status is not None and status.reports:
             entries = {key: text for each in status.reports for key, text in each.entries().items()}
             status = replace(status, reports=())
-        self._note(_TICKED, (*given, output.command, output.frame, self._encoded(status) or None, entries))
+        law = self.decision.law
+        steps = (law,) if law is not None and law.is_users else ()
+        self._note(_TICKED, (*given, output.command, output.frame, self._encoded(status) or None, entries, *steps))
         if self._site is not None and self._site.obeyed is not self._noted_site:
             self._note_site()
         return output

@@ -27,7 +27,7 @@ def influence(adjacencies: Array) -> Array:
 
     The union has a spanning tree, and the law converges, if and only if some column has only ones.
     """
-    reach = np.eye(adjacencies.shape[-1]) + adjacencies.sum(axis=0)
+    reach = np.eye(adjacencies.shape[-1]) + np.sign(adjacencies.sum(axis=0))
     for _ in range(len(reach).bit_length()):
         reach = np.sign(reach @ reach)
     return np.asarray(reach)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from functools import reduce
 from itertools import pairwise, permutations
+from operator import or_
 from typing import Literal
 
 import numpy as np
@@ -13,6 +15,7 @@ from swarm_consensus.utilities.arrays import Array
 
 Family = Literal["ring", "line", "star", "complete"]
 Edge = tuple[int, int]
+Matrix = tuple[tuple[float, ...], ...]  # row i has the weights with which node i listens to the others
 
 
 def family_edges(family: Family, count: int) -> list[Edge]:
@@ -56,6 +59,7 @@ class GraphSchedule:
 
     graphs: tuple[tuple[int, ...], ...]  # each as `sources_of` returns it
     dwell: int = 1  # ticks for which each is in force
+    weights: tuple[Matrix, ...] = ()  # of each graph; an empty one, or none at all, if its edges have the weight 1
 
     @property
     def count(self) -> int:
@@ -66,6 +70,16 @@ class GraphSchedule:
         """Return the bitmap of the nodes that a node listens to at a tick."""
         return self.graphs[tick // self.dwell % len(self.graphs)][node]
 
+    def all_sources(self, node: int) -> int:
+        """Return the bitmap of the nodes that a node listens to in any of the graphs."""
+        return reduce(or_, [graph[node] for graph in self.graphs])
+
+    def weights_of(self, node: int, tick: int) -> tuple[float, ...]:
+        """Return a node's row of the matrix that is in force at a tick; empty if that graph has no weights."""
+        matrix = self.weights[tick // self.dwell % len(self.graphs)] if self.weights else ()
+        return matrix[node] if node < len(matrix) else ()
+
     def adjacencies(self) -> Array:
-        """Return `adjacency_of` each graph, shape (g, n, n)."""
-        return np.array([adjacency_of(graph) for graph in self.graphs])
+        """Return the weighted adjacency matrix of each graph, shape (g, n, n)."""
+        weights = self.weights or [()] * len(self.graphs)
+        return np.array([given or adjacency_of(graph) for graph, given in zip(self.graphs, weights, strict=True)])

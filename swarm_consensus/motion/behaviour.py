@@ -1,9 +1,9 @@
 """The behaviour interface: controllers that compute a robot's preferred velocity.
 
-A behaviour maps a `Situation` to a `PreferredVelocity` once per tick. It need not avoid collisions or maintain links,
-because the safety filter runs after it. A stateless behaviour is a function. A stateful one is a callable class,
-constructed once per robot from a `Briefing`. A world file selects either as ``package.module:name``, or by the name
-registered with ``@law("name")`` or ``@behaviour("name")``.
+A behaviour maps a `Situation` to a `Control` or a `PreferredVelocity` once per tick. It need not avoid collisions or
+maintain links, because the safety filter runs after it. A stateless behaviour is a function. A stateful one is a
+callable class, constructed once per robot from a `Briefing`. A world file selects either as ``package.module:name``, or
+by the name registered with ``@law("name")`` or ``@behaviour("name")``.
 
 While a robot travels to a dock, its behaviour is not called. If the behaviour has a method ``meanwhile(situation)``,
 that is called instead, and its result is sent like `PreferredVelocity.note` unless it is None. The base robot calls its
@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 import msgspec
 import numpy as np
@@ -27,6 +27,7 @@ from msgspec import Raw
 from msgspec.structs import force_setattr
 from numpy.typing import NDArray
 
+from swarm_consensus.motion.control import Control
 from swarm_consensus.motion.excursion import Excursion
 from swarm_consensus.motion.planning.path_guide import PathGuide
 from swarm_consensus.motion.potential import repelled
@@ -116,6 +117,8 @@ class Task:
         Number of robots that know the goal. 0 if the world file does not list them, so that all know it.
     computers : tuple of int
         Indices of the voters that have no body. They count in `Briefing.count`, but are in no `Situation`.
+    dimensions : int
+        The world file's ``mission.dimensions``: 2 or 3.
     """
 
     behaviour: str
@@ -140,6 +143,7 @@ class Task:
     relays: tuple[int, ...] = ()
     informed: int = 0
     computers: tuple[int, ...] = ()
+    dimensions: int = 2
 
     @property
     def idle(self) -> tuple[int | None, ...]:
@@ -291,6 +295,7 @@ class Situation(msgspec.Struct, frozen=True):
         Number of robots in the swarm.
     notes : tuple of (int, Raw)
         Sender index and MessagePack payload of each note received from the same behaviour since the last tick.
+        With ``mission.graph``, these are the neighbours' notes, relayed if necessary.
     dead : tuple of Prism
         In maps with walls, obstacles that keep paths as far from lost robots as the safety filter requires.
     beside : callable
@@ -311,6 +316,21 @@ class Situation(msgspec.Struct, frozen=True):
         Age of the state of each other robot, shape (k,), s. States from beyond radio range are relayed, and older.
     measured : MeasuredPose or None
         This robot's measured pose. None if it has no usable odometry, in which case no behaviour is called.
+    index : int
+        Index of this robot in the roster.
+    period : float
+        Duration of a tick, s.
+    time : float
+        Time since the mission began, s. All robots begin your law at 0, in simulation and on hardware.
+    heading : float
+        Measured heading of this robot, counter-clockwise from east, rad.
+    other_heading : Array
+        Latest heading of each other robot, shape (k,), rad; NaN if none was heard.
+    weight : Array
+        Weight of the graph's edge to each other robot, shape (k,); 0 for one that is no neighbour.
+    shared : dict of str to Array
+        Each neighbour's latest `Control.share`, shape (k, ...); NaN for a robot that is no neighbour, or from which
+        nothing was heard. It has only the names that were heard.
     """
 
     tick: int
@@ -337,6 +357,13 @@ class Situation(msgspec.Struct, frozen=True):
     is_neighbour: NDArray[np.bool_] = _OMITTED
     age: Array = _OMITTED
     measured: MeasuredPose | None = None
+    index: int = 0
+    period: float = 0.05
+    time: float = 0.0
+    heading: float = 0.0
+    other_heading: Array = _OMITTED
+    weight: Array = _OMITTED
+    shared: dict[str, Array] = {}
 
     def __post_init__(self) -> None:
         """Complete a situation that a program has built: all other robots are neighbours, with current states."""
@@ -344,6 +371,10 @@ class Situation(msgspec.Struct, frozen=True):
             force_setattr(self, "is_neighbour", np.ones(len(self.others), dtype=bool))
         if self.age is _OMITTED:
             force_setattr(self, "age", np.zeros(len(self.others)))
+        if self.other_heading is _OMITTED:
+            force_setattr(self, "other_heading", np.full(len(self.others), np.nan))
+        if self.weight is _OMITTED:
+            force_setattr(self, "weight", self.is_neighbour.astype(float))
 
     @property
     def moving(self) -> NDArray[np.bool_]:
@@ -400,8 +431,9 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
     unreachable: str = ""
 
 
-Law: TypeAlias = Callable[[Situation], PreferredVelocity]
+Law: TypeAlias = Callable[[Situation], PreferredVelocity | Control]
 Maker: TypeAlias = Callable[[Briefing], Law]
+_Function = TypeVar("_Function", bound=Law)
 MAKERS: dict[str, Maker] = {}  # registered behaviour factories, by name
 _SHIPPED_PACKAGE = "swarm_consensus.motion.behaviours"
 
@@ -433,7 +465,7 @@ def behaviour(name: str) -> Callable[[Maker], Maker]:
     return register
 
 
-def law(name: str) -> Callable[[Law], Law]:
+def law(name: str) -> Callable[[_Function], _Function]:
     """Return a decorator that registers a stateless behaviour: a function of a `Situation`.
 
     Raises
@@ -443,7 +475,7 @@ def law(name: str) -> Callable[[Law], Law]:
         A built-in behaviour of that name is replaced.
     """
 
-    def register(function: Law) -> Law:
+    def register(function: _Function) -> _Function:
         def maker(_: Briefing) -> Law:
             return function
 

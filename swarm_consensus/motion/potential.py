@@ -114,7 +114,7 @@ def barrier(slack: Array, width: float, strength: float) -> tuple[Array, Array]:
     >>> barrier(np.array([3.0, 1.0, 0.5]), width=2.0, strength=1.0)[0]
     array([0., 1., 3.])
     """
-    ratio = width / np.clip(slack, _STEEPEST * width, width)
+    ratio = width / np.minimum(np.maximum(slack, _STEEPEST * width), width)
     return strength * (ratio - 1.0), np.where(slack < width, strength / width * ratio * ratio, 0.0)
 
 

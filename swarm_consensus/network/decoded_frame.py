@@ -30,6 +30,9 @@ from swarm_consensus.network.frame import (
 DIGEST: Final = "territories"  # the topic of the digest of the sender's territories, if it knows any
 PLANES: Final = "~planes"
 BORDER: Final = "~border"
+LAW_START: Final = "~start"
+LAW_STATE: Final = "~law"
+LAW_RELAY: Final = "~relay"
 # the topics of notes that only the robot itself may send
 RESERVED: Final = frozenset(
     {
@@ -49,6 +52,9 @@ RESERVED: Final = frozenset(
         "~pairing",
         PLANES,
         BORDER,
+        LAW_START,
+        LAW_STATE,
+        LAW_RELAY,
     }
 )
 WANTS: Final = "wants"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from typing import Any, TypeVar
 
@@ -193,6 +194,11 @@ class Agent:
     @property
     def names(self) -> tuple[str, ...]:
         return self.parts.names
+
+    def heading_of(self, robot: int) -> float | None:
+        """Return another robot's last heading, rad; None unless the laws tell each other."""
+        heading = math.nan if self._now is None else float(self._now.law_link.headings((robot,))[0])
+        return None if math.isnan(heading) else heading
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""

@@ -49,6 +49,13 @@ def _hears_controller(robot: Parts) -> bool:
     return external is not None and external.controller is not None
 
 
+def _talks_to_laws(robot: Parts) -> bool:
+    """A law in the user's own node reads its neighbours' headings too."""
+    config = robot.config
+    has_graph = config.graph is not None and robot.guidance.mission.behaviour.reads_graph
+    return has_graph or config.task.behaviour == "external" or robot.intents.has_users_law
+
+
 # Hooks are called in this order. An extension may use those above it.
 TABLE: Final = (
     ExtensionRow("scanners.extension.ScannerExtension", lambda robot: bool(robot.config.vehicle.scanners)),
@@ -59,6 +66,7 @@ TABLE: Final = (
     ExtensionRow("flight.sortie.SortieControl", _has_sorties, _begins_sortie),
     ExtensionRow("territories.extension.TerritoryExtension", _has_sorties, _begins_sortie),
     ExtensionRow("flight.giving_way.AirspaceExtension", _shares_airspace, lambda robot: robot.neighbours.has_cylinders),
+    ExtensionRow("laws.extension.LawExtension", _talks_to_laws, lambda robot: robot.intents.has_users_law),
 )
 
 

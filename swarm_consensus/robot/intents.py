@@ -173,6 +173,8 @@ class Intents:
         Right of way plans the robot's way past the others.
     keeps_lane, passes_closely
         In this tick, traffic rules steer it along a wall on purpose; and nearer to another rover than usual.
+    has_users_law
+        A user's behaviour or policy drives, or has done so.
     controller
         The external controller, which may carry out the winner's motion.
     """
@@ -190,6 +192,7 @@ class Intents:
         self.plans_traffic = False
         self.keeps_lane = False
         self.passes_closely = False
+        self.has_users_law = False
         self.controller = ControllerState()
 
     def add(self, source: MotionSource) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum, IntEnum
-from typing import Literal, TypeAlias, TypeVar
+from typing import Literal, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 import numpy as np
@@ -154,6 +154,13 @@ class StatusReport:
 _Report = TypeVar("_Report", bound=StatusReport)
 
 
+class LoggedValue(NamedTuple):
+    """One value of `Control.log`."""
+
+    shape: tuple[int, ...]
+    numbers: tuple[float | None, ...]  # in C order; JSON has None for one that is not finite
+
+
 class LawStep(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """What became of a motion law's command in one tick. Velocities are in the world frame, m/s."""
 
@@ -163,6 +170,9 @@ class LawStep(msgspec.Struct, frozen=True, array_like=True, gc=False):
     turned: float  # rad, by which sidestepping has turned it
     is_users: bool  # the law is a user's behaviour or policy
     neighbours: str  # hexadecimal bitmap of the robots that it listens to; '' for a shipped law that reads no graph
+    causes: tuple[str, ...] = ()  # of each change from `velocity` to `filtered`; see docs/specification/laws.md
+    yaw_rate: float | None = None  # rad/s, the law's own if it commands a unicycle
+    log: dict[str, LoggedValue] = {}
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long

@@ -8,6 +8,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.robot.messages import VelocityCommand
 from swarm_consensus.safety.reasons import Hold
 from swarm_consensus.safety.settings.corridor import ApproachCorridor
+from swarm_consensus.utilities.arrays import Array
 
 
 class LawOutput(msgspec.Struct, frozen=True):
@@ -17,6 +18,8 @@ class LawOutput(msgspec.Struct, frozen=True):
     is_users: bool  # and not a shipped behaviour
     reads_graph: bool  # it may read `Situation.is_neighbour`
     is_assisted: bool  # False: only the shield may change the velocity
+    log: dict[str, Array] = {}  # `Control.log`
+    yaw_rate: float | None = None  # rad/s, of a law that commands a unicycle
 
 
 class Override(msgspec.Struct, frozen=True):

@@ -18,12 +18,13 @@ from swarm_consensus.robot.tick_context import TickContext, TickDecision
 from swarm_consensus.robot.tracking.following import VehiclePose
 from swarm_consensus.safety.limits import Limit
 from swarm_consensus.safety.shield import STILL, MotionRequest
-from swarm_consensus.utilities.arrays import Vector
+from swarm_consensus.utilities.arrays import Vector, norm, spatial
 
 
 class ShapingStep(IntEnum):
     """`guidance.steps` has the steps of the core. Extensions add those that are marked."""
 
+    BASELINE = auto()  # only in a simulation without the shield: the velocity skips all other steps
     # These change `MotionProposal.preferred` and `MotionProposal.override`.
     TRAFFIC = auto()  # yield requests, right of way, and waiting for a zone
     BEHAVIOUR_NOTE = auto()  # the behaviour's message goes out although another source steers
@@ -53,8 +54,11 @@ class ShapingStep(IntEnum):
     DESCENT_ONLY = auto()  # a drone that is away from its setpoint moves only vertically
 
 
+_FIRST_WITH_VELOCITY: Final = int(ShapingStep.SPEED_LIMIT)
 _FIRST_ASSISTING: Final = int(ShapingStep.VERTICAL_SPEED)
 _LAST_ASSISTING: Final = int(ShapingStep.ACCELERATION)
+_CAUSES: Final = {int(step): step.name.lower() for step in ShapingStep}
+_UNCHANGED: Final = 1e-6  # m/s
 
 
 class MotionProposal:
@@ -76,6 +80,8 @@ class MotionProposal:
         The velocity before the right-hand rule, m/s; None if that step has not run.
     labels
         Limits that the steps have applied, to be reported among the active constraints.
+    causes
+        The steps that have changed a law's velocity, by their names in lower case.
     obstruction
         What a step has slowed the command down for, or None.
     """
@@ -104,6 +110,7 @@ class MotionProposal:
         self.previous = STILL
         self.unturned: Vector | None = None
         self.labels: tuple[Limit, ...] = ()
+        self.causes: tuple[str, ...] = ()
         self.obstruction: Limit | None = None
         self.is_assisted = True
         self.is_settled = False
@@ -120,10 +127,32 @@ Shaper: TypeAlias = Callable[[MotionProposal], None]
 
 def shape(steps: RowTable[Shaper], proposal: MotionProposal) -> MotionRequest | None:
     """Run a robot's steps, and return the request for the shield."""
+    law = proposal.law
+    before = STILL if law is None else spatial(proposal.preferred.velocity)
+    if law is not None and differ(before, spatial(law.preferred.velocity)):
+        proposal.causes = ("ordered_altitude",)
     for place, step in enumerate(steps.entries):
-        if proposal.is_assisted or not _FIRST_ASSISTING <= int(steps.rows[place]) <= _LAST_ASSISTING:
+        row = steps.rows[place]
+        if proposal.is_assisted or not _FIRST_ASSISTING <= int(row) <= _LAST_ASSISTING:
             step(proposal)
+            if law is not None:
+                before = _note_change(proposal, row, before)
             if proposal.is_settled:
                 return proposal.request
     proposal.settle(MotionRequest(proposal.velocity))
     return proposal.request
+
+
+def differ(first: Vector, second: Vector) -> bool:
+    """Return whether two velocities, m/s, differ by more than rounding."""
+    return norm(first[0] - second[0], first[1] - second[1], first[2] - second[2]) > _UNCHANGED
+
+
+def _note_change(proposal: MotionProposal, row: IntEnum, before: Vector) -> Vector:
+    """Name a step among the causes if it has changed the velocity, and return the velocity after it."""
+    after = spatial(proposal.preferred.velocity) if int(row) < _FIRST_WITH_VELOCITY else proposal.velocity
+    if proposal.request is not None and proposal.command is None and int(row) >= _FIRST_WITH_VELOCITY:
+        after = proposal.request.velocity
+    if differ(before, after):
+        proposal.causes = (*proposal.causes, _CAUSES[int(row)])
+    return after

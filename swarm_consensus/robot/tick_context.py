@@ -8,6 +8,7 @@ import numpy as np
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
+from swarm_consensus.robot.law_link import NO_LINK, LawLink
 from swarm_consensus.robot.messages import ExternalInput, LawStep, Odometry, TickInput
 from swarm_consensus.robot.peers.neighbours import Neighbours
 from swarm_consensus.safety.limits import Limit
@@ -62,6 +63,7 @@ class TickContext:
         self.external: ExternalInput | None = given.external  # what the user's program has sent since the last tick
         # Extensions set the rest.
         self.corridor: ApproachCorridor | None = None  # the approach corridor that the robot is in
+        self.law_link: LawLink = NO_LINK
         self.is_unheard = False  # it is out of radio contact, and free to move
         self.scans: tuple[Scan, ...] = ()  # the valid ones of this tick, `cleaned`
 

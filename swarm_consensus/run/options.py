@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import reprlib
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from importlib.util import find_spec
 from numbers import Integral, Real
@@ -32,7 +32,7 @@ _TYPES: dict[str, tuple[Any, str]] = {
     "out": (str | PathLike | None, "a path or None"),
     "vehicle": (str | None, "the name of a vehicle or None"),
     "overwrite": (bool | None, "True, False or None"),
-    **dict.fromkeys(("gui", "video"), (bool, "True or False")),
+    **dict.fromkeys(("gui", "video", "shield"), (bool, "True or False")),
 }
 
 
@@ -55,6 +55,7 @@ class Options:
     overwrite: bool | None = None  # replace an earlier run in `out`; None: only one of this process
     tick_budget: float | None = None  # s of CPU time; a longer tick makes its robot miss ticks. None: unlimited
     video_size: tuple[int, int] = VIDEO_SIZE  # pixels, width and height
+    shield: bool = True  # False: a baseline without the safety filter and without assistance
 
     def __post_init__(self) -> None:
         """Check the values, and convert numpy's numbers. Bounds that depend on the world are checked with it."""
@@ -76,8 +77,7 @@ class Options:
             problems.append(f"--seed is {self.seed}, must be at least 0")
         if isinstance(self.tick_budget, int | float) and not self.tick_budget >= MIN_TICK_BUDGET:
             problems.append(f"--tick-budget is {self.tick_budget:g} s, must be at least {MIN_TICK_BUDGET:g}")
-        if self.tick_budget is not None and self.transport != "memory":
-            problems.append("--tick-budget needs --transport memory; with --pace realtime, DDS nodes miss real ticks")
+        problems += self._transport_problems()
         if _is_video_size(self.video_size):
             object.__setattr__(self, "video_size", tuple(map(int, self.video_size)))
         else:
@@ -85,6 +85,12 @@ class Options:
             problems.append(f"--video-size is {reprlib.repr(self.video_size)}, must be a width and a height, {sides}")
         if problems:
             raise InputError(problems)
+
+    def _transport_problems(self) -> Iterator[str]:
+        if self.tick_budget is not None and self.transport != "memory":
+            yield "--tick-budget needs --transport memory; with --pace realtime, DDS nodes miss real ticks"
+        if self.shield is False and self.transport != "memory":
+            yield "--no-shield needs --transport memory, since no node runs without its safety filter"
 
 
 def _is_video_size(size: object) -> bool:

@@ -25,6 +25,7 @@ from swarm_consensus.evaluation.series import SeriesFile, save_series, series_of
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.run.garbage import infrequent_collection
 from swarm_consensus.run.options import Options
+from swarm_consensus.run.unshielded import baseline_marks
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.data_files import copy_data_files
 from swarm_consensus.scenario.disks import Disks
@@ -39,6 +40,7 @@ from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.whole_file import replacing
 
 if TYPE_CHECKING:
+    from matplotlib.animation import FuncAnimation
     from matplotlib.axes import Axes
 
 logger = logging.getLogger(__name__)
@@ -63,6 +65,12 @@ class Run:
     def plot(self, axes: Axes | None = None) -> Axes:
         """Draw the map with the paths on matplotlib axes, by default those of a new pyplot figure."""
         return plot_map(*self._shown(), axes)
+
+    def animate(self) -> FuncAnimation:
+        """Return a matplotlib animation of the run. A notebook plays it, and ``save("run.gif")`` writes it."""
+        from swarm_consensus.evaluation.animation import RunAnimation  # noqa: PLC0415 - matplotlib is slow to import
+
+        return RunAnimation(*self._shown())
 
     def _repr_png_(self) -> bytes:
         return map_png(*self._shown())
@@ -165,7 +173,7 @@ class RunRecord:
     def verdict(self, wall: float, notes: Sequence[str], *, complete: bool) -> Verdict:
         """Evaluate the ticks so far, which took `wall` seconds."""
         engine = self._engine
-        metrics = self._metrics(engine.tick, wall)
+        metrics, notes = self._metrics(engine.tick, wall), [*baseline_marks(self._options.shield)[1], *notes]
         return judge(self.monitor, engine.world.contacts, self._options.seed, metrics, notes, complete=complete)
 
     def _metrics(self, ticks: int, wall: float) -> dict[str, Any]:
@@ -179,7 +187,7 @@ class RunRecord:
             "processes": options.processes if options.transport == "dds" else "one",
             "physics": options.physics,
             "trajectory_sha256": self.recorder.digest,
-        }
+        } | baseline_marks(options.shield)[0]
 
     def series(self) -> dict[str, NDArray[np.generic]]:
         """Return the arrays over the ticks so far; only without a folder."""

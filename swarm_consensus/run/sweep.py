@@ -36,6 +36,7 @@ from swarm_consensus.run.sweep_metrics import ABORT_REASON, Metric
 from swarm_consensus.run.sweep_request import SweepRequest, SweptRun
 from swarm_consensus.run.sweep_results import SweepResults
 from swarm_consensus.run.sweep_worker import SentCode, run_with, start_local_worker
+from swarm_consensus.run.unshielded import UnshieldedAgent, agent_class, baseline_marks
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import NoStartError
 from swarm_consensus.simulation.physics.world import Contact
@@ -248,6 +249,7 @@ def sweep(
     plot_series: str | None = None,
     plot_scale: str | None = None,
     resume: bool = False,
+    shield: bool = True,
 ) -> list[Verdict]:
     """Run a world in memory once for each seed and each combination of settings.
 
@@ -288,6 +290,8 @@ def sweep(
         ``"log"`` or ``"linear"``; by default ``disagreement`` and ``formation_error`` are logarithmic.
     resume
         Continue the same sweep if it was interrupted, and make only the missing runs. Otherwise begin it.
+    shield
+        False gives a baseline without the safety filter, as in `Simulation`.
 
     Returns
     -------
@@ -303,7 +307,8 @@ def sweep(
         the scheduler is unreachable.
     """
     check_seeds(seeds)
-    worlds = variants(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), settings or {}, tell)
+    options = Options(world=world, robots=robots, physics=physics, vehicle=vehicle, shield=shield)
+    worlds = variants(options, settings or {}, tell)
     results = SweepResults(
         worlds,
         seeds,
@@ -315,6 +320,7 @@ def sweep(
         plot_series=plot_series,
         plot_scale=plot_scale,
         resume=resume,
+        shield=shield,
     )
     runs = results.keep(partial(varied_runs, worlds, seeds, physics, jobs, cluster, results.request, results.code))
     found = {(number, verdict.seed): verdict for number, verdict in runs}
@@ -381,7 +387,7 @@ def _answered_run(
 ) -> SweptRun:
     """Return a run with these further `metrics`. If it fails, its verdict has only the reason besides."""
     try:
-        verdict, monitor, contacts = _monitored_run(scenario, seed, physics, Agent)
+        verdict, monitor, contacts = _monitored_run(scenario, seed, physics, agent_class(request.shield))
     except NoStartError as error:
         reason = f"no start was found with this seed: {'; '.join(error.problems)}"
     except InputError:
@@ -434,7 +440,9 @@ def _monitored_run(
         monitor, recorder = Monitor(scenario, robots, world.substeps), TrajectoryDigest()
         simulation.observers += [monitor, recorder]
         run_in_memory(simulation, make_agent=make_agent)
-        return judge(monitor, world.contacts, seed, {"trajectory_sha256": recorder.digest}), monitor, world.contacts
+        marks, notes = baseline_marks(make_agent is not UnshieldedAgent)
+        verdict = judge(monitor, world.contacts, seed, {"trajectory_sha256": recorder.digest} | marks, notes)
+        return verdict, monitor, world.contacts
     finally:
         world.close()
 

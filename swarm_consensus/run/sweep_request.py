@@ -37,6 +37,7 @@ class SweepRequest:
     keeps_series: bool = False
     plots: bool = False
     plot_series: str | None = None
+    shield: bool = True  # False: the runs are baselines without the safety filter
 
     def answer(self, number: int, verdict: Verdict, monitor: Monitor, contacts: Sequence[Contact]) -> SweptRun:
         """Add the user's metrics to the verdict of a finished run. Raises `InputError` if one of them fails."""

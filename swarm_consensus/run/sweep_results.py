@@ -56,15 +56,16 @@ class SweepResults:
         plot_scale: str | None,
         resume: bool,
         tabulates: bool = False,
+        shield: bool = True,
     ) -> None:
         if plot is None and (plot_series or plot_scale):
             raise InputError(["--plot-series and --plot-scale need a file to draw to, such as --plot figure.pdf"])
         settings = [setting for setting, _ in worlds]
         self.figure = None if plot is None else SweepFigure(Path(plot), settings, plot_series, plot_scale)
-        self.request = SweepRequest(named_metrics(metrics), series, plot is not None, plot_series)
+        self.request = SweepRequest(named_metrics(metrics), series, plot is not None, plot_series, shield)
         self.code = SweepCode([world for _, world in worlds], self.request.metrics)
         runs = seeds if isinstance(seeds, range) else [*map(int, seeds)], physics, settings
-        asked = __version__, runs, [*self.request.metrics], series, plot is not None, plot_series
+        asked = __version__, runs, [*self.request.metrics], series, plot is not None, plot_series, shield
         self.table = None if out is None else Path(out)
         has_table = out is not None or tabulates or series or resume
         texts = (dump(world) for _, world in worlds)

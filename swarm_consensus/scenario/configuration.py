@@ -240,4 +240,5 @@ def task_of(mission: Mission, robot: PlacedRobot, robots: Sequence[PlacedRobot])
         relays=tuple([place for name, place in index.items() if is_listed(name, mission.relays)]),
         informed=sum(is_listed(name, mission.informed) for name in index),
         computers=tuple([place for place, other in enumerate(robots) if other.is_computer]),
+        dimensions=mission.dimensions or 2,
     )

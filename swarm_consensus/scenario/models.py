@@ -13,7 +13,7 @@ from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.safety.scan import Scan
 from swarm_consensus.safety.vehicle import LEASH, ScannerModel, VehicleModel
-from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Sensors, Vehicle
+from swarm_consensus.scenario import ControlSection, Robot, Scanner, Scenario, Sensors, Vehicle
 from swarm_consensus.scenario.partly import Unread
 from swarm_consensus.scenario.vehicles import attribute_of
 
@@ -156,7 +156,7 @@ def fastest(scenario: Scenario) -> dict[str, float]:
     return found
 
 
-def ahead_at(model: VehicleModel, speed: float, control: Control) -> float:
+def ahead_at(model: VehicleModel, speed: float, control: ControlSection) -> float:
     """Return the free distance, m, that a robot needs ahead to move at a speed in m/s.
 
     The robot may keep a velocity for one tick plus its command timeout, and then needs its stopping distance. If 1 /

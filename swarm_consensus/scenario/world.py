@@ -29,6 +29,7 @@ FaultKind = Literal[
     "low_battery", "gnss_glitch", "gnss_loss", "pilot_takeover", "driver_restart", "autopilot_restart", "camera"
 ]
 Edges = Family | list[tuple[str, str]]
+Weights = list[list[Annotated[float, Meta(ge=0.0, le=1e6)]]]
 Offset = Annotated[float, Meta(ge=-1000.0, le=1000.0)]  # m
 Speed = Annotated[float, Meta(ge=-FASTEST, le=FASTEST)]  # m/s
 
@@ -321,7 +322,7 @@ class Gust(Strict, frozen=True):
     push_m_s2: Point  # acceleration, [x, y] or [x, y, z]
 
 
-class Control(Strict, frozen=True):
+class ControlSection(Strict, frozen=True):
     """Control parameters. docs/specification/guarantees.md explains the defaults."""
 
     starts: Literal["file", "anywhere"] = "file"  # anywhere: starts come from localisation; robots may join and leave
@@ -396,17 +397,19 @@ class External(Strict, frozen=True):
 class FixedGraph(Strict, frozen=True):
     """One of the graphs that take turns."""
 
-    edges: Edges  # pairs [a, b] of robots, or a standard graph
+    edges: Edges | None = None  # pairs [a, b] of robots, or a standard graph
     directed: bool = False  # true: b listens to a, but a not to b
+    matrix: Weights | None = None  # in place of edges: row i has the weights with which robot i listens to the others
 
 
 class Graph(Strict, frozen=True):
-    """Whom a motion law listens to. Give either `edges`, or `graphs` with `switch_s`."""
+    """Whom a motion law listens to. Give `edges`, a `matrix`, or `graphs` with `switch_s`."""
 
     edges: Edges | None = None  # pairs [a, b] of robots, or a standard graph on the robots in the file's order
     directed: bool = False  # true: b listens to a, but a not to b
     graphs: list[Family | FixedGraph] = []  # up to 32 graphs that take turns
     switch_s: Positive | None = None  # time for which each of them is in force; a whole number of ticks
+    matrix: Weights | None = None  # row i has the weights with which robot i listens to the others; 0: no edge
 
 
 class Mission(Strict, frozen=True):
@@ -431,11 +434,12 @@ class Mission(Strict, frozen=True):
     sight_m: Positive | None = None  # explore without a scanner, coverage: sensing radius; default: 2, unlimited
     agreed_speed: str | None = None  # a choice of kind `policy` that limits the speed; robots wait for agreement
     spread_s: Positive | None = None  # seek: time for which the swarm spreads out before it gathers
-    options: dict[str, Any] = {}  # settings for a behaviour of your own; consensus: gain, barrier and repulsion
+    options: dict[str, Any] = {}  # settings for a behaviour of your own; consensus: the gains of its terms
     relays: list[str] = []  # robots or groups that do no work, and keep the others connected to the base
     graph: Family | Graph | None = None  # whom a law listens to; default: the robots that it hears directly
     assist: bool = True  # false: no sidestepping, planning or smoothing; only the safety filter changes the command
     files: list[str] = []  # data of your own code, relative to the world file; run folders and fleet folders get copies
+    dimensions: Literal[2, 3] | None = None  # of consensus and of a law's rate; default: 2, and altitudes are reported
 
 
 class SortieFault(Strict, frozen=True):
@@ -577,7 +581,7 @@ class Scenario(Strict, frozen=True):
     docks: list[declared.Dock] = []  # charging docks; needs `battery`, and either `claims` or `agreement.permits`
     claims: declared.Claims = None  # leases that the docks grant themselves
     systems: list[Plugin] = []  # your own systems
-    control: Control = Control()  # controller settings
+    control: ControlSection = ControlSection()  # controller settings
     expect: Expect = Expect()  # conditions for a run to pass
 
     # Robots with different `security` cannot read each other's frames, and the node's parameter `seal` overrides it.

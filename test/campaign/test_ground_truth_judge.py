@@ -19,7 +19,7 @@ from msgspec import structs
 from swarm_consensus.cli import main
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import STOP, VelocityCommand
-from swarm_consensus.run.rl.episode import NoShield
+from swarm_consensus.run.unshielded import NoShield
 from swarm_consensus.safety.reasons import Reason
 
 pytestmark = pytest.mark.slow

@@ -13,7 +13,7 @@ from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.safety.config import Peer
-from swarm_consensus.scenario import Control, Fault, Mission, Radio, Robot, Scenario
+from swarm_consensus.scenario import ControlSection, Fault, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
@@ -159,7 +159,7 @@ def simulation(duration: float = 1.0, faults: tuple[Fault, ...] = ()) -> Engine:
         name="three",
         bounds_m=[[-9.0, -9.0], [9.0, 9.0]],
         radio=Radio(range_m=5.0),
-        control=Control(rate_hz=RATE),
+        control=ControlSection(rate_hz=RATE),
         robots=[Robot(vehicle="rover", name=name, position_m=[2.0 * i, 0.0]) for i, name in enumerate("abc")],
         mission=Mission(behaviour="go_to", goals_m={name: [2.0 * i, 5.0] for i, name in enumerate("abc")}),
         faults=list(faults),

@@ -30,7 +30,7 @@ radio: {range_m: 9}
 robots: [{group: r, vehicle: rover, count: 2, spawn: {polygon_m: [[-3, -3], [3, -3], [3, 3], [-3, 3]], spacing_m: 1}}]
 mission: {behaviour: "swept_law:law", files: [gains.csv]}
 expect: {contacts: 0}
-duration_s: 0.3
+duration_s: 0.5
 """
 LAW = """
 from swarm_consensus import PreferredVelocity

@@ -19,7 +19,7 @@ import swarm_consensus as sc
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.messages import Odometry, TickInput
 from swarm_consensus.run.experiment import parse_values
-from swarm_consensus.run.rl.episode import NoShield
+from swarm_consensus.run.unshielded import NoShield
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.reasons import ALONE, ActiveStop
 from swarm_consensus.safety.rule import Measurement

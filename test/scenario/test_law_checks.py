@@ -45,7 +45,7 @@ def warnings(values):
         ({"graph": {"graphs": ["ring"] * 33, "switch_s": 1}}, "has 33 graphs, must have at most 32"),
         ({"graph": {"graphs": ["ring"], "switch_s": 0.01}}, "must be a whole number of ticks .* use 0.05"),
         ({"graph": {"graphs": [{"edges": [["a", "z"]]}], "switch_s": 1}}, r"graphs\[0\].edges\[0\] has 'z'"),
-        ({"graph": {"graphs": ["ring", {"directed": True}], "switch_s": 1}}, r"graphs\[1\].edges is missing"),
+        ({"graph": {"graphs": ["ring", {"directed": True}], "switch_s": 1}}, r"graphs\[1\] has neither edges"),
         ({"options": {"gian": 1}}, "options.gian is given, but consensus has only .*'gain'"),
         ({"options": {"gain": -1}}, "options.gain is -1, must be a number from 0 to 1000"),
         ({"options": {"barrier": "high"}}, "options.barrier is 'high', must be a number"),

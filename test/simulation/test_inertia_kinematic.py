@@ -12,7 +12,7 @@ import pytest
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Control, Gust, Obstacle, Radio, Robot, Scenario, Sensors
+from swarm_consensus.scenario import ControlSection, Gust, Obstacle, Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.utilities.arrays import Array
@@ -35,7 +35,7 @@ def world(
         bounds_m=[[-500, -500], [500, 500]],
         radio=Radio(range_m=100.0),
         robots=[Robot(vehicle="copter_450", name="unused", position_m=[0, 0, 2])],
-        control=Control(rate_hz=rate),
+        control=ControlSection(rate_hz=rate),
         gusts=list(gusts),
         obstacles=list(obstacles),
         duration_s=10.0,

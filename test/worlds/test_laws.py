@@ -1,53 +1,20 @@
 """Motion laws run as papers state them: on their graph, at their rate, and changed only as the file allows."""
 
 import math
-from pathlib import Path
 
 import numpy as np
 import pytest
 import shapely
 from engines import BULLET
 from experiments import baselines, consensus_law
+from law_worlds import ROOT, circle, gather, run, world
 
 import swarm_consensus as sc
 from swarm_consensus.motion.behaviour import MAKERS, Situation
 
-ROOT = Path(__file__).parents[2]
-
-
-def world(starts, vehicle="multirotor", range_m=20, duration=3, **mission):
-    altitude = [1] if vehicle in ("multirotor", "crazyflie") else []
-    robots = [
-        {"name": f"r{i}", "vehicle": vehicle, "position_m": [float(z.real), float(z.imag), *altitude]}
-        for i, z in enumerate(starts)
-    ]
-    return {
-        "file_version": 1,
-        "name": "law",
-        "bounds_m": [[-15, -15], [15, 15]],
-        "radio": {"range_m": range_m},
-        "robots": robots,
-        "mission": mission,
-        "expect": {"contacts": 0},
-        "duration_s": duration,
-    }
-
-
-def circle(count, radius):
-    return radius * np.exp(1j * math.tau * np.arange(count) / count)
-
-
-def run(values, **arguments):
-    with sc.Simulation(values, **arguments) as simulation:
-        return simulation.run(), simulation.series()
-
 
 def places(series):
     return series["path"][..., :2] @ [1, 1j]
-
-
-def gather(situation):
-    return -situation.offset[situation.is_neighbour].sum(axis=0)
 
 
 def situations_of_first(values):
@@ -192,7 +159,8 @@ def test_a_run_without_a_law_stores_nothing_of_one():
 def test_without_the_shield_only_the_barrier_potential_keeps_a_chain_behind_its_informed_robot(barrier):
     """Attraction alone pulls with at most 0.05 / s times 4 m, and the informed robot leaves at 0.6 m/s."""
     mission = {"behaviour": "consensus", "goal_m": [14, 0], "informed": ["r2"]}
-    values = world([0, 2.5, 5], range_m=4, duration=7, options={"gain": 0.05, "barrier": barrier}, **mission)
+    options = {"gain": 0.05, "barrier": barrier, "feedforward": 0}
+    values = world([0, 2.5, 5], range_m=4, duration=7, options=options, **mission)
     values["expect"] = {"connected": True}
     assert ("connected" in consensus_law.failed(values, 0, make_agent=baselines.deaf)) == (barrier == 0)
 

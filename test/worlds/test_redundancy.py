@@ -7,7 +7,7 @@ import math
 import pytest
 
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario import Control, Expect, Fault, Mission, Radio, Robot, Scenario
+from swarm_consensus.scenario import ControlSection, Expect, Fault, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 
 COUNT = 7
@@ -24,7 +24,7 @@ def spread(redundancy: int, victim: int) -> Scenario:
         bounds_m=[[-10.0, -10.0], [10.0, 10.0]],
         radio=Radio(range_m=4.0, loss=0.1, delay_s=0.05),
         robots=[Robot(vehicle="rover", name=f"r{k}", position_m=place) for k, place in enumerate(places)],
-        control=Control(redundancy=redundancy),  # type: ignore[arg-type]
+        control=ControlSection(redundancy=redundancy),  # type: ignore[arg-type]
         mission=Mission(behaviour="go_to", goals_m={f"r{k}": goal for k, goal in enumerate(goals)}),
         faults=[Fault(robot=f"r{victim}", crash_s=11.0)],
         expect=Expect(connected=True, links_kept=True, contacts=0),

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario
+from swarm_consensus.scenario import ControlSection, Expect, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 
 # two rovers with goals 8 m apart and a radio range of 4 m
@@ -23,7 +23,7 @@ APART = Scenario(
 
 
 def free(scenario: Scenario) -> Scenario:
-    return msgspec.structs.replace(scenario, control=Control(redundancy=0))
+    return msgspec.structs.replace(scenario, control=ControlSection(redundancy=0))
 
 
 @pytest.mark.slow
@@ -58,4 +58,4 @@ def test_disconnected_start_is_valid_only_without_links(redundancy: int) -> None
     robots = [msgspec.structs.replace(robot, position_m=[x, 0.0]) for robot, x in places]
     far = msgspec.structs.replace(APART, robots=robots)
     assert check(free(far)) == []
-    assert check(msgspec.structs.replace(far, control=Control(redundancy=redundancy)))  # type: ignore[arg-type]
+    assert check(msgspec.structs.replace(far, control=ControlSection(redundancy=redundancy)))  # type: ignore[arg-type]

@@ -17,7 +17,7 @@ from msgspec import structs
 
 from swarm_consensus import __version__
 from swarm_consensus.errors import InputError
-from swarm_consensus.evaluation.appointed import FaultJudge
+from swarm_consensus.evaluation.appointed import FaultJudge, motion_judges
 from swarm_consensus.evaluation.checkpoints import Checkpoints
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.fleet import LinkedGroups
@@ -98,7 +98,8 @@ class EstimateMonitor(Monitor):
         orders = OPERATORS.judges(scenario, robots, tell)
         has_tasks = scenario.mission.behaviour == "tasks"
         shift = (EndingJudge(robots, tell), *TASKS.status_judges(scenario, robots)) if has_tasks else ()
-        return self.records, FaultJudge(robots), StateJudge(robots, tell), *flights, *orders, *shift
+        motion = motion_judges(scenario, robots)
+        return self.records, FaultJudge(robots), StateJudge(robots, tell), *motion, *flights, *orders, *shift
 
     def _site_judges(self, world: Scenario) -> list[SiteRulesJudge]:
         return []

@@ -240,6 +240,8 @@ class RobotTrack:
             self.hear(frame, self._recorded)
         if event.status is not None:
             self.status = _rebased(event.status, self._first)
+        if self.status is not None and (law := event.law or self.status.law) is not None and law.is_users:
+            self.status = replace(self.status, law=event.law)
         if event.error:
             self.news.append(f"its tick raised {event.error}")
 

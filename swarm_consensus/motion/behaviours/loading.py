@@ -10,7 +10,6 @@ from __future__ import annotations
 import logging
 import math
 import reprlib
-from collections.abc import Callable
 from hashlib import blake2b
 from typing import Any
 
@@ -20,6 +19,7 @@ import numpy as np
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation, is_built_in
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
+from swarm_consensus.motion.control import CheckedControl, Control, checked_control
 from swarm_consensus.network.decoded_frame import RESERVED, WORDS
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import USER_FAULTS, PluginError, encodable, load, missing, offered, where
@@ -70,15 +70,24 @@ def regrown(law: Any, briefing: Briefing) -> bool:
     return True
 
 
-def asked(
-    law: Callable[[Situation], PreferredVelocity], situation: Situation, is_shipped: bool = False
-) -> PreferredVelocity:
+def asked(law: Law, situation: Situation, is_shipped: bool = False) -> PreferredVelocity | CheckedControl:
     """Call a behaviour and validate its result, unless it is built in. Raise `PluginError` if either step fails."""
     try:
-        preferred = law(situation)
+        answer: Any = law(situation)
     except USER_FAULTS as error:
         raise PluginError(f"its behaviour failed: {where(error)}") from error
-    return preferred if is_shipped else checked(preferred, situation, "its behaviour")
+    if is_shipped and isinstance(answer, PreferredVelocity):
+        return answer
+    return checked_answer(answer, situation, "its behaviour")
+
+
+def checked_answer(answer: Any, situation: Situation, source: str) -> PreferredVelocity | CheckedControl:
+    """Validate the result of a user's law, or raise `PluginError`."""
+    if isinstance(answer, Control):
+        return checked_control(answer, len(situation.position), source)
+    if not isinstance(answer, PreferredVelocity):
+        raise PluginError(f"{source} returned {type(answer).__name__}, expected PreferredVelocity or Control")
+    return checked(answer, situation, source)
 
 
 def checked(preferred: Any, situation: Situation, source: str) -> PreferredVelocity:

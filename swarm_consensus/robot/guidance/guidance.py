@@ -12,6 +12,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.arbiter import MotionArbiter
 from swarm_consensus.robot.guidance.deadlock import DeadlockResolver
+from swarm_consensus.robot.guidance.law_steps import law_step
 from swarm_consensus.robot.guidance.mission import MissionSource
 from swarm_consensus.robot.guidance.sources import GeofenceReturn, OrderedDescent, ShadowExit, StandingBase
 from swarm_consensus.robot.guidance.steps import CoreSteps
@@ -33,7 +34,7 @@ from swarm_consensus.safety.shield import MotionRequest, Shield, ShieldStep
 from swarm_consensus.utilities.arrays import Vector, norm, spatial
 from swarm_consensus.utilities.plugins import PluginError
 
-_FASTEST_LAW: Final = 1e6  # m/s, in a `LawStep`; the records of a diverging law must not overflow
+_TOO_FAST: Final = Limit("speed")
 _STRAYED: Final = Limit("strayed")
 _REGAINS: Final = PreferredVelocity(np.zeros(3), arrived=False, pushing=True)
 
@@ -170,7 +171,7 @@ class MotionGuidance:
         """Update the deadlock resolution from the shield's answer, and return what the robot reports."""
         decision, proposal, tracking = self.decision, self.proposal, self._tracking
         if proposal is not None and proposal.law is not None:
-            decision.law = self._law_step(proposal.law, proposal, request)
+            decision.law = self._law_step(proposal.law, proposal, step)
         if request is not None and tracking.passes is None:
             if proposal is None:
                 active = self._learn_regaining(now.tick, request.velocity, step)
@@ -183,9 +184,8 @@ class MotionGuidance:
             return decision
         obstruction = proposal.obstruction or tracking.blocker
         self.progress.update(proposal.preferred, step.start, decision.active, self._intents.winner, obstruction)
-        override = proposal.override
-        if override is not None and override.heading is not None and tracking.body.traits.flies:
-            tracking.yaw.face(override.heading, proposal.pose.heading)  # also during an announced stop
+        if tracking.body.traits.flies:
+            self._follow_yaw(proposal)
         self._note_cause(proposal)
         return decision
 
@@ -202,13 +202,22 @@ class MotionGuidance:
         else:
             decision.cause = intents.winner.cause or intents.errand or (None if override is None else override.cause)
 
-    def _law_step(self, law: LawOutput, proposal: MotionProposal, request: MotionRequest | None) -> LawStep:
-        assisted = self.decision.desired if request is None else request.velocity
+    def _law_step(self, law: LawOutput, proposal: MotionProposal, step: ShieldStep) -> LawStep:
         turned = 0.0 if proposal.unturned is None or proposal.preferred.keeps_course else self.deadlock.angle
         neighbours = f"{self._neighbours.listened(proposal.now.tick):x}" if law.reads_graph else ""
-        x, y, z = spatial(law.preferred.velocity)
-        own = shortened(x, y, z, _FASTEST_LAW)
-        return LawStep(own, assisted, self._shield.velocity, turned, law.is_users, neighbours)
+        tracking = self._tracking
+        fastest = tracking.yaw.fastest if tracking.body.traits.flies else tracking.body.traits.yaw_rate
+        return law_step(law, proposal, step, tracking.passes, fastest, turned, neighbours)
+
+    def _follow_yaw(self, proposal: MotionProposal) -> None:
+        """Turn a multirotor as its source or its law asks, also during an announced stop."""
+        override, law, yaw = proposal.override, proposal.law, self._tracking.yaw
+        if override is not None and override.heading is not None:
+            yaw.face(override.heading, proposal.pose.heading)
+        elif law is not None and law.yaw_rate is not None:
+            yaw.spin(law.yaw_rate)
+            if abs(law.yaw_rate) > yaw.fastest:
+                self.decision.active = (*self.decision.active, _TOO_FAST)
 
     def _learn_regaining(self, tick: int, requested: Vector, step: ShieldStep) -> tuple[Limit, ...]:
         """Return the active constraints of a setpoint that moves to its vehicle."""

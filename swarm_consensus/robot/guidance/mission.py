@@ -21,7 +21,7 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.running_behaviour import RunningBehaviour
 from swarm_consensus.robot.intents import Intent, Intents, Source
-from swarm_consensus.robot.override import LawOutput, Override
+from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.planning.geofence import Geofence
 from swarm_consensus.robot.planning.lazy_situation import LazySituation, whole
 from swarm_consensus.robot.planning.navigation import PathPlanner
@@ -109,6 +109,8 @@ class MissionSource:
         topic = topic_of(task.behaviour)
         self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
         self.behaviour = RunningBehaviour(self._briefing(), self._config)
+        if self.behaviour.is_users_law:
+            self._intents.has_users_law = True
 
     def _set_goal(self, goal: Array | None) -> None:
         self._goal = goal
@@ -158,17 +160,16 @@ class MissionSource:
         if self._preparation is not None:
             return Override(PreferredVelocity(0.0 * situation.position, arrived=False))
         behaviour, trip = self.behaviour, self._intents.trip
-        law: LawOutput | None = None
         if trip is not None and trip.travel is not None and situation.goal is not None:
-            preferred = trip.travel(situation, situation.goal)
+            override = Override(trip.travel(situation, situation.goal), yields=behaviour.yields)
         else:
-            preferred = behaviour.preferred(situation)
-            law = behaviour.recorded(preferred)
+            override = behaviour.steer(situation)
+        preferred = override.preferred
         if behaviour.is_assisted and self._stops_at_goal and situation.goal is not None:
             preferred = self._braked(preferred, situation, situation.goal)
         if self._climbs:
             preferred = self._keep_altitude(situation, preferred)
-        return Override(preferred, yields=behaviour.yields, law=law)
+        return override if preferred is override.preferred else replace(override, preferred=preferred)
 
     def travel(self, situation: Situation, place: Array) -> PreferredVelocity:
         """Return the velocity to a place, (3,) m, for another source. It leads around walls, and ignores links."""
@@ -201,8 +202,8 @@ class MissionSource:
 
     def situation(self, context: TickContext) -> Situation:
         """Return this tick as behaviours and systems see it."""
-        goal, count = self._present_goal(context.reference), len(self._config.roster)
-        seen = LazySituation(context, self._planner, self._dims, goal, self._pace(), count, self._task.base)
+        goal = self._present_goal(context.reference)
+        seen = LazySituation(context, self._planner, self._config, self._dims, goal, self._pace(), self._task.base)
         return cast(Situation, seen)  # a `LazySituation` has all attributes of a `Situation`
 
     def _pace(self) -> float:

@@ -8,7 +8,8 @@ from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situat
 from swarm_consensus.motion.behaviours import LAWS, ON_GRAPH, SHIPPED
 from swarm_consensus.motion.behaviours.loading import asked, made, regrown
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.override import LawOutput
+from swarm_consensus.robot.guidance.user_law import before_mission, following
+from swarm_consensus.robot.override import LawOutput, Override
 from swarm_consensus.robot.planning.lazy_situation import unplanned, whole
 from swarm_consensus.utilities.plugins import PluginError
 
@@ -23,23 +24,24 @@ class RunningBehaviour:
         self._law = made(name, briefing)
         self._is_shipped: bool = name in SHIPPED
         self.is_assisted: bool = config.assist or not is_mission
-        self._is_recorded: bool = is_mission and (name in LAWS or not self._is_shipped or not self.is_assisted)
+        self._is_recorded: bool = is_mission and (name in LAWS or not self.is_assisted)  # if it is shipped
+        self.reads_graph: bool = not self._is_shipped or name in ON_GRAPH
         self.yields: bool = self.is_assisted and bool(getattr(self._law, "yields", True))
         self._is_lazy: bool = bool(getattr(self._law, "lazy", False))
+        self.is_users_law: bool = not (self._is_shipped or self._is_lazy)
 
-    def preferred(self, situation: Situation) -> PreferredVelocity:
+    def steer(self, situation: Situation) -> Override:
         """Call the behaviour. Raises `PluginError` if it fails."""
+        if self.is_users_law and (standing := before_mission(situation)) is not None:
+            return standing
         try:
-            return asked(self._law, self._shown(situation), self._is_shipped)
+            answer = asked(self._law, self._shown(situation), self._is_shipped)
+            if not (self._is_shipped and isinstance(answer, PreferredVelocity)):
+                return following(answer, situation, self.is_assisted, self.yields)
         except PluginError as fault:
             raise PluginError(f"{fault} (behaviour {self._name})") from fault
-
-    def recorded(self, preferred: PreferredVelocity) -> LawOutput | None:
-        """Return what a run records of the behaviour's output; None unless it is a motion law."""
-        if not self._is_recorded:
-            return None
-        is_users = not self._is_shipped
-        return LawOutput(preferred, is_users, is_users or self._name in ON_GRAPH, self.is_assisted)
+        law = LawOutput(answer, False, self.reads_graph, self.is_assisted) if self._is_recorded else None
+        return Override(answer, yields=self.yields, law=law)
 
     def with_note(self, preferred: PreferredVelocity, situation: Situation) -> PreferredVelocity:
         """Add the behaviour's note to another source's velocity, if it has the method ``meanwhile``."""

@@ -82,5 +82,5 @@ class StandingBase:
         return Intent(steer=self._steer) if self._mission.is_base else None
 
     def _steer(self, situation: Situation) -> Override:
-        note = self._mission.behaviour.preferred(situation).note
+        note = self._mission.behaviour.steer(situation).preferred.note
         return Override(PreferredVelocity(np.zeros(len(situation.position)), arrived=True, note=note), yields=False)

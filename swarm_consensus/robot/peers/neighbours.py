@@ -51,6 +51,8 @@ class Neighbours(PeerTable):
         self._widest_of_all = -1.0  # the same for `widest`
         self._living: NDArray[np.intp] | None = None
         self._graph = config.graph
+        self._listens = vec[bool]()  # cache for `listens`
+        self._listened_at = -1  # its tick; -1: invalid
         super().__init__(config, boot, ledger)
         self.view = View(self.places)
         self.state_relay = StateRelay(self, config)
@@ -75,6 +77,7 @@ class Neighbours(PeerTable):
         self.state_relay.hear(frame)
         super().update(frame)
         self._frames[frame.sender] = frame
+        self._listened_at = -1
         self._received[frame.sender] += 1
         self.link_state.note_frame(frame)
         if frame.claims:
@@ -121,6 +124,7 @@ class Neighbours(PeerTable):
         self._widest_kept = -1.0
         self._widest_of_all = -1.0
         self._living = None
+        self._listened_at = -1
 
     def _measure_reception(self, tick: int) -> None:
         """Update `reception` from the maintained links or, without any, from the robots in range.
@@ -270,35 +274,61 @@ class Neighbours(PeerTable):
             return 0.0
         return max([self.places.rho[robot] for robot in self.census.running], default=0.0) + 0.3
 
-    def listened(self, tick: int) -> int:
-        """Return the bitmap of those that a law listens to: by the graph or, outside it, if heard directly."""
-        graph, oldest, bitmap = self._graph, tick - self._max_age, 0
+    def listens(self, tick: int) -> vec[bool]:
+        """Return whether a law listens to each: by the graph or, outside it, if it is heard directly."""
+        if tick == self._listened_at:
+            return self._listens
+        graph, oldest, found = self._graph, tick - self._max_age, vec[bool]()
         nodes = graph.count if graph is not None and self._own < graph.count else 0
         sources = graph.sources(self._own, tick) if graph is not None and nodes else 0
         for robot in self.census.running:
             if robot < nodes:
-                bitmap |= sources & 1 << robot
-            elif self._received[robot] and self._frames[robot].tick > oldest:
+                found = append(found, sources >> robot & 1 == 1)
+            else:
+                found = append(found, self._received[robot] > 0 and self._frames[robot].tick > oldest)
+        self._listens, self._listened_at = found, tick
+        return found
+
+    def listened(self, tick: int) -> int:
+        """Return the bitmap of the robots to which a law `listens`."""
+        bitmap, listens = 0, self.listens(tick)
+        for row, robot in enumerate(self.census.running):
+            if listens[row]:
                 bitmap |= 1 << robot
         return bitmap
 
     def is_neighbour(self, tick: int) -> NDArray[np.bool_]:
-        """Return whether each is among the `listened`."""
-        bitmap = self.listened(tick)
-        return np.array([bitmap >> robot & 1 for robot in self.census.running], dtype=bool)
+        return np.array(self.listens(tick), dtype=bool)
+
+    def weights(self, tick: int) -> Array:
+        """Return the weight of the edge to each: 0 unless a law `listens` to it, and 1 by default."""
+        listens, numbers = self.listens(tick), vec[float]()
+        given: tuple[float, ...] = () if self._graph is None else self._graph.weights_of(self._own, tick)
+        for row, robot in enumerate(self.census.running):
+            numbers = append(numbers, given[robot] if robot < len(given) else 1.0 if listens[row] else 0.0)
+        return np.array(numbers)
 
     def ages(self, tick: int) -> Array:
         """Return the ages of their states, s."""
         period: float = self._config.period
-        return np.array([max(tick - int(self.places.ticks[robot]), 0) * period for robot in self.census.running])
+        numbers = vec[float]()
+        for robot in self.census.running:
+            numbers = append(numbers, max(tick - int(self.places.ticks[robot]), 0) * period)
+        return np.array(numbers)
 
     def linked(self) -> NDArray[np.bool_]:
         """Return whether this robot maintains a link to each."""
-        return np.array([self.links.holds[robot] for robot in self.census.running], dtype=bool)
+        flags = vec[bool]()
+        for robot in self.census.running:
+            flags = append(flags, self.links.holds[robot])
+        return np.array(flags, dtype=bool)
 
     def pushing(self) -> NDArray[np.bool_]:
         """Return whether each reports that it is blocked far from its goal."""
-        return np.array([self._frames[robot].pushing for robot in self.census.running], dtype=bool)
+        flags = vec[bool]()
+        for robot in self.census.running:
+            flags = append(flags, self._frames[robot].pushing)
+        return np.array(flags, dtype=bool)
 
     def repulsion(self, width: float, speed: float, flies: bool) -> Vector:
         """Return their repulsion on this robot (`Repulsion`), m/s. Drones that keep their columns repel sideways."""

@@ -15,9 +15,10 @@ from mypy_extensions import mypyc_attr
 from numpy.typing import NDArray
 
 from swarm_consensus.motion.behaviour import MeasuredPose, Situation, straight
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.planning.navigation import PathPlanner
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.robot.tracking.following import VehiclePose
+from swarm_consensus.robot.tracking.following import VehiclePose, heading_of
 from swarm_consensus.utilities.arrays import Array, Vector
 
 
@@ -29,20 +30,20 @@ class LazySituation:
         self,
         context: TickContext,
         planner: PathPlanner,
+        config: AgentConfig,
         dims: int,
         goal: Array | None,
         speed: float,
-        count: int,
         base: int | None,
     ) -> None:
         self.context = context
         self._planner = planner
+        self._config = config
         self._dims = dims
         self.tick = context.tick
         self.position: Array = context.reference if dims == 3 else context.reference[:2]
         self.goal = goal
         self.speed = speed
-        self.count = count
         self.base = base
         self._waypoint: Any = None
         self._knows_waypoint = False  # whether `_waypoint` is computed, which may give None
@@ -143,6 +144,41 @@ class LazySituation:
         pose = VehiclePose(odometry)
         return MeasuredPose(np.array(pose.position[:dims]), pose.heading, np.array(pose.velocity[:dims]))
 
+    @property
+    def count(self) -> int:
+        return len(self._config.roster)
+
+    @property
+    def index(self) -> int:
+        index: int = self._config.index
+        return index
+
+    @property
+    def period(self) -> float:
+        period: float = self._config.period
+        return period
+
+    @property
+    def time(self) -> float:
+        return self.context.law_link.time() or 0.0
+
+    @property
+    def heading(self) -> float:
+        odometry = self.context.odometry
+        return 0.0 if odometry is None else heading_of(odometry.orientation)
+
+    @property
+    def other_heading(self) -> Array:
+        return self.context.law_link.headings(self.context.neighbours.census.running)
+
+    @property
+    def weight(self) -> Array:
+        return self.context.neighbours.weights(self.tick)
+
+    @property
+    def shared(self) -> dict[str, Array]:
+        return self.context.law_link.shared()
+
     def towards(self, goal: Array) -> Array:
         way = self.waypoint
         return goal if way is None else self._planner.in_company(self.context, way(self.position, goal), goal)
@@ -151,9 +187,41 @@ class LazySituation:
         return self.context.neighbours.repulsion(width, speed, self._dims == 3)
 
     def whole(self) -> Situation:
-        values = [getattr(self, name) for name in Situation.__struct_fields__]
-        copies: list[Any] = [value.copy() if isinstance(value, np.ndarray) else value for value in values]
-        return Situation(*copies)
+        """Return the complete situation. Its arrays are its own, so that a user's code may change them."""
+        neighbours, dims, goal = self.context.neighbours, self._dims, self.goal
+        return Situation(
+            self.tick,
+            self.position.copy(),
+            self.velocity,
+            None if goal is None else goal.copy(),
+            self.waypoint,
+            self.others.copy(),
+            neighbours.offsets(dims),
+            neighbours.distances(),
+            neighbours.separations(),
+            self.other_velocity,
+            self.linked,
+            self.pushing,
+            self.speed,
+            self.count,
+            self.notes,
+            self.dead,
+            self.beside,
+            self.charge,
+            self.readings,
+            self.base,
+            self.standoff,
+            self.is_neighbour,
+            self.age,
+            self.measured,
+            self.index,
+            self.period,
+            self.time,
+            self.heading,
+            self.other_heading,
+            self.weight,
+            self.shared,
+        )
 
 
 def context_of(situation: Situation) -> TickContext:

@@ -57,6 +57,8 @@ class OwnNotes:
     def __init__(self, required: tuple[Raw, ...], spare: tuple[Raw, ...] = ()) -> None:
         self.required = required  # these always fit
         self.urgent: tuple[Raw, ...] = ()  # sent before all that may wait, if they fit
+        self.law: tuple[Raw, ...] = ()  # sent with the behaviour's message
+        self.relayed: tuple[Raw, ...] = ()  # other robots' messages of their laws; sent after the relayed states
         self.planes: tuple[Raw, ...] = ()  # sent after the messages of the behaviour and the systems, if they fit
         self.spare = spare  # sent only if they displace nothing
 
@@ -66,6 +68,7 @@ def build(
 ) -> bytes:
     """Return this tick's frame, at most `room` bytes. `behaviour` is the behaviour's message."""
     frame = FrameBuilder(beacon, room)
+    behaviour += own.law
     odd = beacon.sequence % 2 == 1
     frame.add(own.required)
     for messages in parts.say(_ALWAYS, frame.left):
@@ -87,6 +90,7 @@ def build(
     if frame.left >= links:
         frame.add(neighbours.link_state.claims())
     frame.offer(sightings, spare=parts.reserved_bytes() if odd else 0)
+    frame.offer(own.relayed, spare=parts.reserved_bytes() if odd else 0)
     for messages in parts.say(_REST, frame.left):
         frame.add(messages)
     frame.offer(own.spare)

@@ -8,11 +8,11 @@ from swarm_consensus.safety.vehicle import VehicleModel
 
 
 class YawControl:
-    """Call `turn` or `face` after the shield's step, and `applied` on the command, in the same tick."""
+    """Call `turn`, `face` or `spin` after the shield's step, and `applied` on the command, in the same tick."""
 
     def __init__(self, model: VehicleModel, period: float) -> None:
         self._gain: float = min(model.gain, 1.0 / (period + model.silence))
-        self._fastest: float = 0.5 * model.yaw_rate
+        self.fastest: float = 0.5 * model.yaw_rate  # rad/s, of a multirotor that may move meanwhile
         self._yaw_rate: float | None = None  # rad/s, in this tick
 
     def turn(self, angle: float, fastest: float) -> None:
@@ -22,7 +22,12 @@ class YawControl:
     def face(self, direction: float, heading: float) -> None:
         """Turn a multirotor towards a direction, rad, unless it has been told to `turn` in this tick."""
         if self._yaw_rate is None:
-            self.turn(wrapped(direction - heading), self._fastest)
+            self.turn(wrapped(direction - heading), self.fastest)
+
+    def spin(self, yaw_rate: float) -> None:
+        """Turn a multirotor at up to `fastest`, rad/s, unless it has been told to `turn` in this tick."""
+        if self._yaw_rate is None:
+            self._yaw_rate = min(max(yaw_rate, -self.fastest), self.fastest)
 
     def applied(self, command: VelocityCommand) -> VelocityCommand:
         """Return the command with the yaw rate of this tick, if one was chosen."""

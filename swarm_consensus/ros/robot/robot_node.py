@@ -24,6 +24,7 @@ out ``preflight``       diagnostic_msgs/DiagnosticArray    real robots only, see
 out ``discovered_map``  nav_msgs/OccupancyGrid             latched, if any robot has a scanner
 out ``markers``         visualization_msgs/MarkerArray     setpoint and velocities, m; 2 Hz while subscribed
 out ``neighbours``      visualization_msgs/MarkerArray     maintained links, m; 2 Hz while subscribed
+out ``neighbours/*``    nav_msgs/Odometry                  ``NAME/odom``: a neighbour's last state, while subscribed
 out ``/swarm/markers``  visualization_msgs/MarkerArray     both of these and the body, for all robots (RViz)
 out ``/diagnostics``    diagnostic_msgs/DiagnosticArray    ``status`` of all robots
 service ``halt``        std_srvs/Trigger                   stop until resumed
@@ -71,6 +72,7 @@ from swarm_consensus.ground_station.fleet.modules import module_digests
 from swarm_consensus.ground_station.preflight.checks import settings_digest
 from swarm_consensus.ground_station.relay.packets import STATUS
 from swarm_consensus.ground_station.relay.queries import answer_questions
+from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.motion.planning.path_planner import load_graph_search
 from swarm_consensus.network.link_settings import LinkSettings
 from swarm_consensus.robot.admission.membership import LEAVE_S
@@ -120,6 +122,7 @@ from swarm_consensus.ros.robot.inputs import (
     InputSource,
     without_numbers,
 )
+from swarm_consensus.ros.robot.neighbour_odometry import NeighbourOdometry
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.reporting import RobotReports
 from swarm_consensus.ros.robot.robot_parameters import (
@@ -236,9 +239,7 @@ class RobotNode(GuardedNode):
         self.link = RadioLink(self, None, network, OWN_TOPICS) if pace == "clock" else None
         self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air) if self.link is None else None
         self._status = self.create_publisher(DiagnosticArray, "status", qualities.report)
-        self._markers = self.create_publisher(MarkerArray, "markers", 1)
-        self._neighbours = self.create_publisher(MarkerArray, "neighbours", 1)
-        self._all_markers = self.create_publisher(MarkerArray, "/swarm/markers", CLOCK.report)
+        self._offer_views()
         self._diagnostics = self.create_publisher(DiagnosticArray, "/diagnostics", CLOCK.report)
         self._offer_services()
         self._texts = TextTopics(self, agent)
@@ -278,6 +279,13 @@ class RobotNode(GuardedNode):
         steady = Clock(clock_type=ClockType.STEADY_TIME)
         self.create_timer(DEADMAN_S, self._watch, clock=steady)
         self.create_timer(1.0 / self._rate, self._watch_clock, clock=steady)
+
+    def _offer_views(self) -> None:
+        """Create the outputs that show the robot and its neighbours to whoever subscribes."""
+        self._markers = self.create_publisher(MarkerArray, "markers", 1)
+        self._neighbours = self.create_publisher(MarkerArray, "neighbours", 1)
+        self._all_markers = self.create_publisher(MarkerArray, "/swarm/markers", CLOCK.report)
+        self._neighbour_odometry = NeighbourOdometry(self, self._agent)
 
     def _offer_services(self) -> None:
         self.create_service(Trigger, "halt", self._halt)
@@ -494,6 +502,8 @@ class RobotNode(GuardedNode):
         if self._external is not None:
             with self.dropping("the state of a goal"):
                 self._external.follow()
+        with self.dropping("its neighbours' odometry"):
+            self._neighbour_odometry.publish(tick)
         if self._map is not None:
             with self.dropping("its map"):
                 self._map.update(tick)
@@ -543,7 +553,8 @@ class RobotNode(GuardedNode):
         self._commands.send(command, tick, self._heading - self.frames.command_heading)
 
     def _report(self, status: Status, tick: int) -> None:
-        self._due, status.longest_tick = next_report(tick, self._rate), self.longest_tick()
+        self._due = tick + 1 if not self._real and reports_every_tick(status) else next_report(tick, self._rate)
+        status.longest_tick = self.longest_tick()
         self._last_status = status
         is_refused = status.reason is Reason.NO_ODOMETRY and not self._agent.parts.tracking.is_stale
         unused = is_refused or status.reason is Reason.NO_SCAN
@@ -698,6 +709,11 @@ def set_back(last: Status, behind: float) -> Status:
     mode = f"stopped: the clock was set back; resumes in {behind:.1f} s"
     still = 0.0 * last.velocity
     return replace(last, mode=mode, reason=Reason.CLOCK, detail="", desired=still, velocity=still, speed=None)
+
+
+def reports_every_tick(status: Status) -> bool:
+    """Return whether a robot in lockstep also reports in the tick after this status: a user's law may log values."""
+    return bool(status.behaviour) and status.behaviour not in SHIPPED
 
 
 def next_report(tick: int, rate: int) -> int:

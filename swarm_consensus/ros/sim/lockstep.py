@@ -16,7 +16,7 @@ from rclpy.node import Node
 from swarm_consensus.robot.messages import TickOutput
 from swarm_consensus.ros.executor import EventLoop
 from swarm_consensus.ros.qos import LOCKSTEP
-from swarm_consensus.ros.robot.robot_node import next_report
+from swarm_consensus.ros.robot.robot_node import next_report, reports_every_tick
 from swarm_consensus.ros.sim.fleet import Fleet
 from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.simulation.backlog import Backlog
@@ -74,7 +74,7 @@ class Lockstep:
         port, tick = self.fleet.ports[robot], self._simulation.tick
         if not port.frames or port.command is None or port.command[0] != tick:
             return False
-        if self._reports:
+        if self._reports or (port.status is not None and reports_every_tick(port.status[1])):
             return port.status is not None and port.status[0] == tick
         # A new node sends its status first. A node that was only disconnected has sent one earlier.
         return port.status is not None

@@ -24,11 +24,13 @@ from swarm_consensus.evaluation.report import figures_of, map_png, plot_map
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.evaluation.video import Film
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.behaviours.loading import checked
+from swarm_consensus.motion.behaviours.loading import checked_answer
+from swarm_consensus.motion.control import CheckedControl, Control
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.guidance.user_law import before_mission, following
 from swarm_consensus.robot.intents import Intent, Source
 from swarm_consensus.robot.messages import ExternalInput, Goal
-from swarm_consensus.robot.override import LawOutput, Override
+from swarm_consensus.robot.override import Override
 from swarm_consensus.robot.planning.lazy_situation import unplanned, whole
 from swarm_consensus.robot.plugins.component import SystemComponent
 from swarm_consensus.robot.plugins.robot_context import RobotContext
@@ -43,11 +45,13 @@ from swarm_consensus.run.memory import TickLoop
 from swarm_consensus.run.options import Options, Physics, WorldSource
 from swarm_consensus.run.own_results import may_replace, note_written
 from swarm_consensus.run.run_record import Run, RunRecord
+from swarm_consensus.run.unshielded import agent_class
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.simulation.physics.access import PhysicsEngine
 from swarm_consensus.utilities.plugins import PluginError
 
 if TYPE_CHECKING:
+    from matplotlib.animation import FuncAnimation
     from matplotlib.axes import Axes
 
     from swarm_consensus.run.api.tasks import TaskRequests
@@ -55,8 +59,8 @@ if TYPE_CHECKING:
     from swarm_consensus.systems.site_updates.public import SiteAdministrator, SiteUpdate
     from swarm_consensus.systems.tasks.public import TaskAction, TaskRow
 
-Policy: TypeAlias = Callable[[Situation], ArrayLike | PreferredVelocity]
-"""Maps what one robot knows to its preferred velocity in the world frame, m/s."""
+Policy: TypeAlias = Callable[[Situation], ArrayLike | Control | PreferredVelocity]
+"""Maps what one robot knows to its control; an array is a velocity in the world frame, m/s."""
 _Answer = TypeVar("_Answer")
 
 
@@ -106,25 +110,31 @@ class Steering:
             return False
         return self.policy is not None or robot.config.index in self.velocities
 
-    def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity | None:
-        """Return the preferred velocity of a robot that the program `drives`. A policy lets it go to a dock."""
-        velocity = self.velocities.get(robot.config.index)
+    def steer(self, robot: RobotContext, situation: Situation) -> Override | None:
+        """Return how the program steers a robot that it `drives`. A policy lets it go to a dock."""
+        velocity, is_assisted = self.velocities.get(robot.config.index), robot.config.assist
         if velocity is not None:
-            return _preferring(velocity, situation)
+            return following(_preferring(velocity, situation), situation, is_assisted, yields=False)
         if self.policy is None or any(each.dock_target() is not None for each in robot.components.intents()):
             return None
-        situation = situation if robot.config.assist else unplanned(situation)
-        answer = self._answer(partial(_asked, self.policy, situation))
+        if (standing := before_mission(situation)) is not None:
+            return standing
+        answer = self._answer(partial(_asked, self.policy, situation if is_assisted else unplanned(situation)))
         if isinstance(answer, str):
             raise PluginError(answer)
-        return answer or _preferring((0.0, 0.0), situation)
+        return following(answer or _preferring((0.0, 0.0), situation), situation, is_assisted, yields=False)
 
 
-def _asked(policy: Policy, situation: Situation) -> PreferredVelocity | str:
+def _asked(policy: Policy, situation: Situation) -> PreferredVelocity | CheckedControl | str:
     """Return a policy's velocity, or the reason for which its robot stops."""
     result = policy(whole(situation))
+    if isinstance(result, Control):
+        try:
+            return checked_answer(result, situation, "the policy")
+        except PluginError as fault:
+            return str(fault)
     if isinstance(result, PreferredVelocity):
-        return checked(result, situation, "the policy")
+        return checked_answer(result, situation, "the policy")
     velocity = rows(result, "the policy's result", [(2,), (3,)], "a velocity in m/s")
     if any(map(math.isnan, velocity)):
         return f"the policy returned the velocity {velocity}, must be finite"
@@ -137,16 +147,12 @@ class _SteeredRobot(SystemComponent):
     def __init__(self, steering: Steering, robot: RobotContext) -> None:
         self._steering = steering
         self._robot = robot
+        self._intent = Intent(steer=partial(steering.steer, robot))
+        if steering.policy is not None:
+            robot.intents.has_users_law = True
 
     def intent(self) -> Intent | None:
-        return Intent(steer=self._steer) if self._steering.drives(self._robot) else None
-
-    def _steer(self, situation: Situation) -> Override | None:
-        preferred = self._steering.preferred(self._robot, situation)
-        if preferred is None:
-            return None
-        law = LawOutput(preferred, is_users=True, reads_graph=True, is_assisted=self._robot.config.assist)
-        return Override(preferred, yields=False, law=law)
+        return self._intent if self._steering.drives(self._robot) else None
 
 
 def _preferring(velocity: Sequence[float], situation: Situation) -> PreferredVelocity:
@@ -183,8 +189,8 @@ class Simulation(Replayable):
         Override the world's number of robots, its duration in s, and its vehicle model.
     policy
         ``policy(situation)`` runs on every robot that `step` gives no velocity, in place of the mission's behaviour.
-        It sees only that robot's `Situation`, and returns a world-frame velocity in m/s or a `PreferredVelocity`.
-        For a velocity with a NaN, the robot stops and reports that.
+        It sees only that robot's `Situation`, and returns a `Control`, a `PreferredVelocity`, or a world-frame velocity
+        in m/s. For an invalid `Control` or a velocity with a NaN, the robot stops and reports that.
     executor
         ``executor(request)`` runs the actions of tasks, in place of the built-in one. It returns True if the action is
         done, False if it has failed, or None to be asked again. Its result for a ``request.key`` is remembered.
@@ -192,6 +198,8 @@ class Simulation(Replayable):
         If ``request.abort`` is set, it should end the action, and then answer.
     gui
         Show PyBullet's window.
+    shield
+        False gives a baseline: neither the safety filter nor assistance changes a command. Contacts are counted.
 
     Attributes
     ----------
@@ -243,8 +251,11 @@ class Simulation(Replayable):
         policy: Policy | None = None,
         executor: Callable[[TaskAction], bool | Mapping[str, Any] | None] | None = None,
         gui: bool = False,
+        shield: bool = True,
     ) -> None:
-        options = Options(world, robots, seed, physics=physics, duration=duration, gui=gui, vehicle=vehicle)
+        options = Options(
+            world, robots, seed, physics=physics, duration=duration, gui=gui, vehicle=vehicle, shield=shield
+        )
         if policy is not None and (not callable(policy) or isinstance(policy, type)):
             repair = "register a class with @behaviour(name), and name it in mission.behaviour"
             raise InputError([f"policy is {reprlib.repr(policy)}, must be a function of a Situation; {repair}"])
@@ -264,7 +275,8 @@ class Simulation(Replayable):
         resources.callback(engine.world.close)
         release = weakref.finalize(self, resources.close)
         try:
-            self._loop = TickLoop(engine, disks=disks, equipment=[self._steering.equipment])
+            make_agent = agent_class(options.shield)
+            self._loop = TickLoop(engine, make_agent=make_agent, disks=disks, equipment=[self._steering.equipment])
             self._requests = None if self._executor is None else self._new_requests()
         except BaseException:
             release()
@@ -536,6 +548,14 @@ class Simulation(Replayable):
     def plot(self, axes: Axes | None = None) -> Axes:
         """Draw the map with the paths so far on matplotlib axes, by default those of a new pyplot figure."""
         return plot_map(self._record.scenario, self._shown(), axes)
+
+    def animate(self) -> FuncAnimation:
+        """Return a matplotlib animation of the steps so far. A notebook plays it, and ``save("run.gif")`` writes it."""
+        from swarm_consensus.evaluation.animation import RunAnimation  # noqa: PLC0415 - matplotlib is slow to import
+
+        if self._engine.tick == 0:
+            raise SwarmError("there is nothing to animate before the first step; call step() or run()")
+        return RunAnimation(self._record.scenario, self.series())
 
     def _repr_png_(self) -> bytes:
         return map_png(self._record.scenario, self._shown())

@@ -6,7 +6,6 @@ import dataclasses
 import math
 import weakref
 from collections.abc import Iterator, Sequence
-from functools import partial
 from typing import Any
 
 import msgspec
@@ -25,10 +24,7 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.run.rl.observation import velocity_of
 from swarm_consensus.run.rl.policy import Observation, PolicyBehaviour, observation_size
 from swarm_consensus.run.rl.reward import Transition
-from swarm_consensus.safety.constraints import Constraints
-from swarm_consensus.safety.limits import Closed
-from swarm_consensus.safety.reasons import Hold
-from swarm_consensus.safety.shield import Shield
+from swarm_consensus.run.unshielded import agent_class
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.disks import Disks
 from swarm_consensus.scenario.placement import blocking
@@ -37,27 +33,6 @@ from swarm_consensus.utilities.arrays import Array, Vector, length
 
 STILL: Vector = (0.0, 0.0, 0.0)
 _NO_GOAL = [math.nan] * 3
-
-
-class NoShield(Shield):
-    """A shield that enforces nothing, for comparison in simulation. No world file or node parameter selects it.
-
-    Keeps only the speed limit, and does not stop when the robot loses contact with the others.
-    """
-
-    def supervise(self, admitted: bool, barred: Hold | None) -> None:
-        self.permit.admitted = True
-
-    @property
-    def is_unlinked(self) -> bool:
-        return False
-
-    def travel_limit(self) -> float:
-        return math.inf
-
-    def constraints(self, closed: Sequence[Closed] = ()) -> Constraints:
-        config = self.config
-        return Constraints(config.vehicle.dims, config.roster[config.index].speed)
 
 
 class Incidents:
@@ -130,7 +105,7 @@ class Episode(Replayable):
     def __init__(self, options: Options, scenario: Scenario, shield: bool, layout: tuple[int, int, int]) -> None:
         self._arguments, self.layout, self._journal = (options, scenario, shield), layout, InputJournal()
         self.behaviours: dict[int, Commanded] = {}
-        self._size, self._kind = observation_size(*layout), Agent if shield else partial(Agent, shield=NoShield)
+        self._size, self._kind = observation_size(*layout), agent_class(shield)
         mission = msgspec.structs.replace(scenario.mission, behaviour=f"{__name__}:Commanded")
         self.engine = make_engine(options, msgspec.structs.replace(scenario, mission=mission))
         self.close = weakref.finalize(self, self.engine.world.close)  # releases the physics engine

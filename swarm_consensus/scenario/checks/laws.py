@@ -15,6 +15,7 @@ from swarm_consensus.motion.behaviours.consensus import LARGEST_GAIN, ConsensusG
 from swarm_consensus.scenario import Graph, Mission, Scenario
 from swarm_consensus.scenario.checks.fields import unknown_problems
 from swarm_consensus.scenario.graphs import fixed_graphs, gain_of, graph_nodes, is_consensus, schedule_of
+from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import distances, place
 from swarm_consensus.scenario.roster import is_located, robot_names
 from swarm_consensus.utilities.arrays import Array
@@ -31,10 +32,16 @@ def law_problems(scenario: Scenario) -> Iterator[str]:
         yield f"mission.assist is false, but {mission.behaviour} needs the path planner; remove it"
     if is_consensus(scenario):
         yield from _consensus_problems(mission)
+        yield from _dimension_problems(scenario)
     if isinstance(mission.graph, Graph):
         yield from _form_problems(mission.graph, scenario.control.rate_hz)
     for path, graph in fixed_graphs(mission).items():
-        if not isinstance(graph.edges, str):
+        if (graph.edges is None) == (graph.matrix is None):
+            given = "neither edges nor a matrix" if graph.edges is None else "both edges and a matrix"
+            yield f"{path} has {given}; give one of them"
+        elif graph.matrix is not None:
+            yield from _matrix_problems(path, graph.matrix, graph.directed, len(graph_nodes(scenario)))
+        elif isinstance(graph.edges, list):
             yield from _edge_problems(f"{path}.edges", graph.edges, scenario)
 
 
@@ -45,15 +52,41 @@ def _consensus_problems(mission: Mission) -> Iterator[str]:
             yield f"mission.options.{key} is given, but consensus has only the options {known}"
         elif not is_gain(value):
             yield f"mission.options.{key} is {value!r}, must be a number from 0 to {LARGEST_GAIN}"
+        elif key == "feedforward" and value > 1:
+            yield f"mission.options.feedforward is {value!r}, must be a share from 0 to 1"
     if mission.informed and mission.goal_m is None:
         yield "mission.informed is given, but there is no goal to know; add mission.goal_m, or remove it"
 
 
+def _dimension_problems(scenario: Scenario) -> Iterator[str]:
+    if scenario.mission.dimensions != 3:
+        return
+    for index, entry in enumerate(scenario.robots):
+        if model_of(scenario, entry.vehicle).dims == 2:
+            yield f"mission.dimensions is 3, but robots[{index}] cannot leave the ground; set it to 2, or use drones"
+            return
+
+
+def _matrix_problems(path: str, matrix: Sequence[Sequence[float]], directed: bool, count: int) -> Iterator[str]:
+    if directed:
+        yield f"{path}.directed is true, but the matrix gives each direction itself; remove it"
+    if len(matrix) != count:
+        yield f"{path}.matrix has {len(matrix)} rows, must have {count}: one for each robot, in the file's order"
+        return
+    for index, row in enumerate(matrix):
+        if len(row) != count:
+            yield f"{path}.matrix[{index}] has {len(row)} weights, must have {count}: one for each robot"
+        elif row[index]:
+            yield f"{path}.matrix[{index}][{index}] is {row[index]:g}, must be 0; give an adjacency matrix"
+
+
 def _form_problems(graph: Graph, rate: int) -> Iterator[str]:
-    if (graph.edges is None) == (not graph.graphs):
-        given = "neither edges nor graphs" if graph.edges is None else "both edges and graphs"
-        yield f"mission.graph has {given}; give edges for a fixed graph, or graphs and switch_s for a switching one"
-    elif graph.edges is not None and graph.switch_s is not None:
+    is_fixed = graph.edges is not None or graph.matrix is not None
+    if is_fixed == bool(graph.graphs):
+        fixed = "a matrix" if graph.matrix is not None else "edges"
+        given = f"both {fixed} and graphs" if is_fixed else "neither edges nor graphs"
+        yield f"mission.graph has {given}; give edges or a matrix, or graphs and switch_s for a switching graph"
+    elif is_fixed and graph.switch_s is not None:
         yield f"mission.graph.switch_s is {graph.switch_s:g}, but there is only one graph; remove it"
     elif graph.graphs and graph.directed:
         yield "mission.graph.directed is true, but applies only beside edges; move it into each of the graphs"

@@ -61,7 +61,7 @@ _DOES = {
     "tasks": "the robots share out the tasks, and wait while there are none",
     "wait": "each robot stays in place until it gets an order",
 }
-ANY = {"agreed_speed", "assist", "base", "files", "graph", "relays"}  # fields that all behaviours accept
+ANY = {"agreed_speed", "assist", "base", "dimensions", "files", "graph", "relays"}  # all behaviours accept these
 NEEDS = {  # required fields, with their meaning
     "explore": {"base": "the stationary robot that the others stay connected to"},
     "follow": {"leader": "the robot that the others follow", "goal_m": "the leader's goal"},

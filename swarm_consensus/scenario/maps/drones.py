@@ -11,7 +11,7 @@ import msgspec
 import shapely
 
 from swarm_consensus.safety.vehicle import VehicleModel
-from swarm_consensus.scenario import Control, Radio, Scenario, Vehicle
+from swarm_consensus.scenario import ControlSection, Radio, Scenario, Vehicle
 from swarm_consensus.scenario.maps.outlines import FieldOutline
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import separation, start_gap
@@ -47,8 +47,8 @@ class Drones:
     @property
     def control(self) -> dict[str, Any]:
         """The section ``control``, if the default margin is less than half a tick's travel; otherwise nothing."""
-        margin = math.ceil(50.0 * self.speed / Control().rate_hz + 1e-6) / 100.0
-        return {"control": {"margin_m": margin}} if margin > Control().margin_m else {}
+        margin = math.ceil(50.0 * self.speed / ControlSection().rate_hz + 1e-6) / 100.0
+        return {"control": {"margin_m": margin}} if margin > ControlSection().margin_m else {}
 
     @property
     def spacing(self) -> float:

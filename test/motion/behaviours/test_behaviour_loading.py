@@ -138,7 +138,7 @@ def test_users_behaviour_replaces_a_built_in_one_and_is_validated(monkeypatch: p
 def test_failing_behaviour_stops_the_robot_and_the_verdict_names_the_line(module: str, name: str, says: str) -> None:
     verdict = judged_run(parse(WORLD.format(f"{module}:{name}"), ""), 0)
     assert says in verdict.notes[0]
-    assert verdict.notes[0].startswith("a stopped at 0.10 s: its behaviour")
+    assert verdict.notes[0].startswith("a stopped at 0.30 s: its behaviour")
     assert max(verdict.metrics["path_length_m"].values()) < 0.15
 
 

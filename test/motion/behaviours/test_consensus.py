@@ -2,6 +2,7 @@
 
 import numpy as np
 import pytest
+from msgspec import Raw
 from situations import brief, seen
 
 from swarm_consensus.motion.behaviour import Task
@@ -37,11 +38,10 @@ def test_a_robot_that_is_no_neighbour_still_repels():
     assert not law(repulsion=0)(situation).velocity.any()
 
 
-def test_a_lost_frame_hardly_changes_the_repulsion_of_a_vehicle_with_a_command_timeout():
-    robot, places = law(gain=0), np.array([[2.2, 0.0]])
-    steady = [robot(seen(HERE, places, standoff=0.8)).velocity for _ in range(100)][-1]
-    assert steady[0] < 0.0
-    assert robot(seen(HERE, places, standoff=0.85)).velocity == pytest.approx(steady, abs=0.002)
+def test_a_vehicle_with_a_command_timeout_keeps_a_standoff_that_lost_frames_do_not_change():
+    robot, places = law(gain=0), np.array([[1.6, 0.0]])
+    without, steady, shaken = (robot(seen(HERE, places, standoff=each)).velocity[0] for each in (0.0, 0.8, 2.0))
+    assert without == 0.0 > steady == shaken
 
 
 def test_a_link_near_its_limit_outweighs_several_short_ones():
@@ -68,7 +68,22 @@ def test_a_drone_holds_its_altitude_above_a_neighbour_on_the_ground():
 
 
 def test_the_options_of_another_behaviour_are_ignored():
-    assert gains_of({"gain": "high", "barrier": 3, "repulsion": True, "radius_m": 2}) == ConsensusGains(barrier=3.0)
+    assert gains_of({"gain": "high", "barrier": 3, "repulsion": True, "radius_m": 2}, 3) == ConsensusGains(barrier=3.0)
+
+
+def test_only_the_default_gain_falls_with_the_size_of_the_swarm():
+    assert [gains_of({}, robots).gain for robots in (3, 12, 100)] == [0.5, 0.25, 0.06]
+    assert gains_of({"gain": 0.5}, 100).gain == 0.5
+
+
+@pytest.mark.parametrize("share", [0.0, 1.0])
+def test_a_follower_takes_the_velocity_that_the_informed_robot_announces_until_that_expires(share):
+    nobody, follower = np.zeros((0, 2)), law(informed=1, feedforward=share)
+    note = law(informed=1)(seen(HERE, nobody, goal=np.array([0.0, 4.0]), tick=100)).note
+    preferred = follower(seen(HERE, nobody, notes=((1, Raw(note)),), tick=101))
+    assert (preferred.velocity.tolist(), preferred.arrived) == ([0.0, share * 0.5 * 0.6], False)
+    later = follower(seen(HERE, nobody, notes=((2, Raw(preferred.note)),), tick=161))
+    assert (later.velocity.any(), later.unreachable, later.note) == (False, "the informed robot", None)
 
 
 def test_the_stiffness_of_a_barrier_is_the_derivative_of_its_slope():

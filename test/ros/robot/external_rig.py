@@ -22,7 +22,7 @@ from swarm_consensus.robot.messages import Odometry, TickOutput
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.sim.port import Port
-from swarm_consensus.scenario import Control, Mission, Obstacle, Radio, Robot, Scenario
+from swarm_consensus.scenario import ControlSection, Mission, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
@@ -52,7 +52,7 @@ class Rig:
             bounds_m=[[-9.0, -9.0], [9.0, 9.0]],
             obstacles=[Obstacle(polygon_m=[[3.0, 3.0], [5.0, 3.0], [5.0, 5.0], [3.0, 5.0]], height_m=1.0)],
             radio=Radio(range_m=5.0),
-            control=Control(rate_hz=RATE),
+            control=ControlSection(rate_hz=RATE),
             robots=[Robot(vehicle="rover", name="r0", position_m=[0.0, 0.0])],
             mission=Mission(behaviour="external"),
             duration_s=3600.0,

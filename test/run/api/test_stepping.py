@@ -213,7 +213,7 @@ def test_the_error_of_a_policy_reaches_the_caller(policy: Any, error: type[Excep
 def test_a_robot_whose_policy_returns_nan_says_so_until_it_gets_a_velocity() -> None:
     velocity = [math.nan, 0.0]
     sim = sc.Simulation(small_world(), policy=lambda _: velocity)
-    for _ in range(5):
+    for _ in range(9):  # the mission begins in the seventh
         state = sim.step()
     reason = "the policy returned the velocity [nan, 0.0], must be finite"
     assert {status.mode for status in state.status} == {reason}

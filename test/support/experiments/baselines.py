@@ -19,7 +19,7 @@ import numpy as np
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.shaping import ShapingStep
-from swarm_consensus.run.rl.episode import NoShield
+from swarm_consensus.run.unshielded import NoShield
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.limits import Closed, Limit
 from swarm_consensus.safety.reasons import ActiveStop

@@ -23,11 +23,12 @@ NEAREST_M = 1.2  # between two starts
 FARTHEST_M = 3.0  # from a start to the one that it is joined to; a link may be 3.5 m long
 GOAL_M = 12.0  # from the centroid of the starts
 GATHERED_M = 3.5  # a hexagonal cluster of 12 is about 2.7 m across, and the informed robot may be at its rim
+TOWED = {"gain": 0.5, "feedforward": 0}  # the links alone move the followers
 # the options of the law, and the agent
 CONTROLLERS = {
-    "attraction": ({"barrier": 0}, baselines.deaf),
-    "attraction and barrier": ({}, baselines.deaf),
-    "both and the shield": ({}, Agent),
+    "attraction": (TOWED | {"barrier": 0}, baselines.deaf),
+    "attraction and barrier": (TOWED, baselines.deaf),
+    "both and the shield": (TOWED, Agent),
 }
 
 

@@ -17,7 +17,7 @@ import numpy as np
 from msgspec import Raw
 
 from experiments.hostile_commands import JUDGED, Hostile, hostile_world
-from swarm_consensus import PreferredVelocity, System
+from swarm_consensus import Control, PreferredVelocity, System
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.network.frame import Note, Sighting, Sightings, packed
@@ -68,6 +68,7 @@ class Chaos:
             [[1.0]],
             self.numbers(),
             PreferredVelocity(self.numbers(), arrived=False),
+            Control(acceleration=self.numbers(), share={"z": self.numbers()}),
             ZeroDivisionError(),
         ]
         other = others[self.rng.integers(len(others))]
@@ -93,6 +94,19 @@ class Chaos:
         self.scribble(situation)
         return PreferredVelocity(velocity, arrived=flags[0], pushing=flags[1], keeps_course=flags[2])
 
+    def as_any_control(self, situation: Situation) -> PreferredVelocity | Control:
+        """Return an attack as a velocity, an acceleration, or a speed and a yaw rate. They take turns of 4 s."""
+        heading, kind = situation.heading, (situation.tick // 80 + situation.index) % 3
+        preferred = self.attack(situation)
+        velocity = preferred.velocity
+        if kind == 0:
+            return preferred
+        if kind == 1:
+            return Control(acceleration=self.rng.choice([1.0, 20.0]) * velocity, share={"z": np.ones(48)})
+        error = math.remainder(math.atan2(velocity[1], velocity[0]) - heading, math.tau)
+        speed = math.hypot(*velocity[:2]) * self.rng.choice([1.0, math.cos(error), -1.0], p=[0.5, 0.45, 0.05])
+        return Control(speed=speed, yaw_rate=self.rng.choice([2.0, 1e9]) * error + self.rng.normal())
+
 
 class Behaviour:
     def __init__(self, briefing: Briefing) -> None:
@@ -100,7 +114,7 @@ class Behaviour:
         self._chaos.scribble(briefing.task, briefing.fence, briefing.obstacles, always=True)
 
     def __call__(self, situation: Situation) -> Any:
-        return self._chaos.or_garbage(self._chaos.attack(situation))
+        return self._chaos.or_garbage(self._chaos.as_any_control(situation))
 
 
 class Component(SystemComponent):

@@ -18,7 +18,7 @@ from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.safety.sight import Sight
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import (
-    Control,
+    ControlSection,
     Expect,
     Fault,
     Mission,
@@ -69,7 +69,7 @@ def random_scenario(rng: np.random.Generator, hardship: Hardship | None = None) 
     radio = _radio(rng, hard, count)
     obstacles = [_obstacle(rng) for _ in range(int(rng.integers(0, hard.obstacles + 1)))]
     kinds = _kinds(rng, count)
-    control = Control()
+    control = ControlSection()
     walls = shapely.union_all([shapely.Polygon(obstacle.polygon_m) for obstacle in obstacles])
     blocking = obstacles if hard.walls == "block" else []
     sight = Sight([Prism(np.array(wall.polygon_m), wall.height_m) for wall in blocking])

@@ -17,7 +17,7 @@ from experiments.records import Crossed
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import resolve
-from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario, Vehicle
+from swarm_consensus.scenario import ControlSection, Expect, Mission, Radio, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Engine
@@ -112,7 +112,7 @@ def _standstill(path: Array, asked: Array) -> int:
 def crossed(code: str, world: str, count: int, seed: int) -> Crossed:
     """Run one seed with links and without; a count of 0 means the corridor."""
     scenario = swap(count, seed) if count else resolve(Options(world="corridor"))
-    free = msgspec.structs.replace(scenario, control=Control(redundancy=0))
+    free = msgspec.structs.replace(scenario, control=ControlSection(redundancy=0))
     return Crossed(code, world, seed, *flown(scenario, seed), flown(free, seed)[1])
 
 

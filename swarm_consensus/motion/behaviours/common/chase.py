@@ -49,7 +49,7 @@ class Chase:
         excess = max(float(situation.distance[row]) - GAP * float(situation.separation[row]), 0.0)
         excess = min(excess, math.hypot(*offset[:2].tolist()))  # avoids jitter directly below an aerial target
         there = self._task.above(here - offset, here)  # keep this robot's altitude: the target may be unreachably high
-        ahead = self._towards(here, there) - here
+        ahead = self.towards(here, there) - here
         return saturate(ahead * _AHEAD, min(GAIN * excess, situation.speed))
 
     @property
@@ -57,8 +57,8 @@ class Chase:
         """Whether the target was visible at the last tick."""
         return self._trace is None
 
-    def _towards(self, position: Array, other: Array) -> Array:
-        """Return the next waypoint, (d,) m."""
+    def towards(self, position: Array, other: Array) -> Array:
+        """Return the next waypoint from a position to the target, (d,) m each."""
         if self._guidance.is_direct(position, other):
             self._trace = None
             return other
