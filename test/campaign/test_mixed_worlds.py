@@ -12,7 +12,8 @@ from campaign.findings import JAM, failures
 from campaign.runs import run
 from campaign.selection import ROWS
 
-# `make release-test` goes on from CI's seeds. Set the variable to try others.
+IN_CI = ROWS // 2  # seeds; all that cover the pairs of features would take CI past 30 minutes at 2 GHz
+# `make release-test` runs the others, and goes on from there. Set the variable to try others.
 FIRST_NEW = int(os.environ.get("SWARM_FIRST_SEED", ROWS))
 MOST_JAMS = 0.25  # of the runs
 # Rounding, which differs between processors, can decide whether one run shows a fault.
@@ -48,7 +49,7 @@ def expected_failure(fault: KnownFault):
 
 
 def marked(seed: int):
-    marks = [] if seed < ROWS else [pytest.mark.release]
+    marks = [] if seed < IN_CI else [pytest.mark.release]
     if seed in KNOWN_FAULTS:
         marks.append(expected_failure(KNOWN_FAULTS[seed]))
     return pytest.param(seed, marks=marks)

@@ -30,6 +30,22 @@ def test_one_informed_robot_leads_the_swarm_to_the_goal(count, course, vehicle, 
     assert (math.isfinite(arrived), broken) == (True, [])
 
 
+@pytest.mark.release
+def test_of_two_linked_robots_behind_walls_the_one_that_is_ahead_waits():
+    """In this run the last robot must lengthen its only link to get round the first wall."""
+    assert math.isfinite(large_swarms.outcome(large_swarms.world(12, 102, "slalom"), 102).arrived_s)
+
+
+@pytest.mark.slow
+def test_robots_that_all_know_the_goal_do_not_report_their_arrival_on_the_way():
+    with sc.Simulation(world(circle(8, 2.0), duration=14, behaviour="consensus", goal_m=[5, 0])) as sim:
+        while not sim.done:
+            state = sim.step()
+            arrived = [status.reason is Reason.ARRIVED for status in state.status]
+            assert not any(arrived) or math.dist(state.positions.mean(axis=0)[:2], (5, 0)) < 0.5
+        assert all(arrived)
+
+
 @pytest.mark.slow
 def test_a_swarm_that_has_lost_its_informed_robot_stops_and_says_so():
     values = world(circle(4, 1.5), "rover", 6, 12, behaviour="consensus", goal_m=[14, 0], informed=["r0"])

@@ -44,6 +44,7 @@ PARTED = 0.2  # share of the slowest speed limit that the attraction has while a
 CLIMB = 1.0  # 1/s, gain with which a drone holds its altitude
 AT_REST = 0.05  # share of the speed limit below which a robot may have arrived
 AT_GOAL = 0.3  # m, within which a single informed robot is at the goal
+AROUND = 0.6  # share of the radius that robots need beside a point, which they need all round it
 LARGEST_GAIN = 1000
 _TOUCHING = 1e-9  # m, avoids division by zero
 
@@ -118,7 +119,8 @@ class Consensus:
         preferred = saturate(np.concatenate((velocity, self._climb(situation))), limit)
         if goal is None:
             return self._of_follower(situation, preferred)
-        is_there = self._way_left(situation, goal) <= AT_GOAL
+        has_settled = self._informed == 1 or _is_at_rest(preferred, situation)  # several crowd round the goal
+        is_there = has_settled and self._way_left(situation, goal) <= AT_GOAL
         observer.announce(situation, lead, is_there)
         note = observer.note() if self._has_followers else None
         return PreferredVelocity(preferred, is_there, guided=False, note=note)
@@ -128,7 +130,7 @@ class Consensus:
         gains, speed, distance, weight = self._gains, situation.speed, situation.distance, situation.weight
         offset = situation.offset[:, : self._axes] - situation.age[:, None] * drift  # old states would act as drag
         direction = offset / np.maximum(distance, _TOUCHING)[:, None]
-        is_parted = gains.feedforward > 0.0 and self._observer.is_parted(situation.tick)
+        is_parted = gains.feedforward > 0.0 and self._observer.is_parted
         keeps = self._keeps_at_wall(situation) if is_parted else self._keeps(situation, weight > 0.0)
         slack = np.where(keeps, self._longest - distance, np.inf)
         tension, link_stiffness = barrier(slack, BARRIER_WIDTH * self._longest, gains.barrier * speed)
@@ -151,7 +153,7 @@ class Consensus:
 
     def _of_follower(self, situation: Situation, velocity: Array) -> PreferredVelocity:
         """Return the output of a robot without a goal. If none has one, the swarm only gathers."""
-        observer, is_at_rest = self._observer, bool(length(velocity) < AT_REST * situation.speed)
+        observer, is_at_rest = self._observer, _is_at_rest(velocity, situation)
         if not self._has_followers:
             return PreferredVelocity(velocity, is_at_rest, guided=False)
         if observer.is_lost(situation.tick):
@@ -176,10 +178,10 @@ class Consensus:
     def _keeps_at_wall(self, situation: Situation) -> NDArray[np.bool_]:
         """Return the same while a wall parts the robots, when the swarm must stretch to get round it.
 
-        Only the links that the safety filter maintains count, and only at the end that is in front of the wall.
+        Only the links that the safety filter maintains count, and only at the end that is ahead, which so waits.
         """
         self._kept[:] = False
-        return situation.linked & (not self._observer.is_hidden)
+        return situation.linked & self._observer.waits_for(situation)
 
     def _room(self, situation: Situation, robots: int) -> float:
         """Return the radius, m, within which so many robots have room beside one of them."""
@@ -187,7 +189,7 @@ class Consensus:
 
     def _way_left(self, situation: Situation, goal: Array) -> float:
         """Return the distance, m, to the area about the goal that the informed robots need together."""
-        room = self._room(situation, self._informed)
+        room = AROUND * self._room(situation, self._informed)
         return max(float(length((goal - situation.position)[: self._axes])) - room, 0.0)
 
     def _lead(self, situation: Situation, goal: Array) -> Array:
@@ -213,3 +215,7 @@ class Consensus:
             return np.zeros(0)
         altitude = self._altitude if situation.goal is None else situation.towards(situation.goal)[2:]
         return np.asarray(CLIMB * (altitude - situation.position[2:]))
+
+
+def _is_at_rest(velocity: Array, situation: Situation) -> bool:
+    return bool(length(velocity) < AT_REST * situation.speed)

@@ -110,19 +110,23 @@ class Steering:
             return False
         return self.policy is not None or robot.config.index in self.velocities
 
-    def steer(self, robot: RobotContext, situation: Situation) -> Override | None:
-        """Return how the program steers a robot that it `drives`. A policy lets it go to a dock."""
-        velocity, is_assisted = self.velocities.get(robot.config.index), robot.config.assist
+    def runs_policy(self, robot: RobotContext) -> bool:
+        """Return whether the policy steers a robot that the program `drives`. It lets the robot go to a dock."""
+        if self.policy is None or robot.config.index in self.velocities:
+            return False
+        return all(each.dock_target() is None for each in robot.components.intents())
+
+    def preferred(self, robot: RobotContext, situation: Situation) -> PreferredVelocity | CheckedControl | None:
+        """Return the program's velocity for a robot that it `drives`, or the policy's answer; None without either."""
+        velocity = self.velocities.get(robot.config.index)
         if velocity is not None:
-            return following(_preferring(velocity, situation), situation, is_assisted, yields=False)
-        if self.policy is None or any(each.dock_target() is not None for each in robot.components.intents()):
+            return _preferring(velocity, situation)
+        if self.policy is None or not self.runs_policy(robot):
             return None
-        if (standing := before_mission(situation)) is not None:
-            return standing
-        answer = self._answer(partial(_asked, self.policy, situation if is_assisted else unplanned(situation)))
+        answer = self._answer(partial(_asked, self.policy, situation if robot.config.assist else unplanned(situation)))
         if isinstance(answer, str):
             raise PluginError(answer)
-        return following(answer or _preferring((0.0, 0.0), situation), situation, is_assisted, yields=False)
+        return answer or _preferring((0.0, 0.0), situation)
 
 
 def _asked(policy: Policy, situation: Situation) -> PreferredVelocity | CheckedControl | str:
@@ -147,12 +151,19 @@ class _SteeredRobot(SystemComponent):
     def __init__(self, steering: Steering, robot: RobotContext) -> None:
         self._steering = steering
         self._robot = robot
-        self._intent = Intent(steer=partial(steering.steer, robot))
+        self._intent = Intent(steer=self._steer)
         if steering.policy is not None:
             robot.intents.has_users_law = True
 
     def intent(self) -> Intent | None:
         return self._intent if self._steering.drives(self._robot) else None
+
+    def _steer(self, situation: Situation) -> Override | None:
+        steering, robot = self._steering, self._robot
+        if (standing := before_mission(situation)) is not None and steering.runs_policy(robot):
+            return standing
+        answer = steering.preferred(robot, situation)
+        return None if answer is None else following(answer, situation, robot.config.assist, yields=False)
 
 
 def _preferring(velocity: Sequence[float], situation: Situation) -> PreferredVelocity:

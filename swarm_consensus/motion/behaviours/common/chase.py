@@ -57,6 +57,10 @@ class Chase:
         """Whether the target was visible at the last tick."""
         return self._trace is None
 
+    def way_left(self, position: Array) -> float:
+        """Return the length of the path to a hidden target, m: 0 if it is visible, and infinite without a path."""
+        return 0.0 if self._trace is None else float(self._guidance.distance(position, self._trace))
+
     def towards(self, position: Array, other: Array) -> Array:
         """Return the next waypoint from a position to the target, (d,) m each."""
         if self._guidance.is_direct(position, other):
