@@ -31,8 +31,8 @@ COUNTED: dict[type, str] = {
     "choices agreement squads decisions operators docks claims control map terrain zones",
     schema.ZoneSpec: "name polygon_m speed_m_s speed_share direction_rad capacity door",
     schema.TerrainGrid: "south_west_m cell_m heights_m error_m",
-    schema.Control: "starts rate_hz max_age_s lost_after_s absent_after_s margin_m redundancy gain_1_s battery_reserve "
-    "land_after_s drift_m_s apart_s stacked_flight separation unheard_s",
+    schema.ControlSection: "starts rate_hz max_age_s lost_after_s absent_after_s margin_m redundancy gain_1_s "
+    "battery_reserve land_after_s drift_m_s apart_s stacked_flight separation unheard_s",
     schema.Radio: "range_m walls wall_loss_db",
     schema.Origin: "latitude_deg longitude_deg altitude_m",
     schema.People: "walking_speed_m_s contact_speed_m_s",
