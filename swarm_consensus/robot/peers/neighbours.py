@@ -286,7 +286,8 @@ class Neighbours(PeerTable):
                 found = append(found, sources >> robot & 1 == 1)
             else:
                 found = append(found, self._received[robot] > 0 and self._frames[robot].tick > oldest)
-        self._listens, self._listened_at = found, tick
+        self._listens = found
+        self._listened_at = tick
         return found
 
     def listened(self, tick: int) -> int:
