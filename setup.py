@@ -169,6 +169,7 @@ COMPILED = (
     "safety/rules/line_of_sight.py",
     "safety/separation.py",
     "safety/shield.py",
+    "safety/sight/wall_count.py",
     "safety/span.py",
     "safety/topology_control.py",
     "safety/tracking_monitor.py",

@@ -360,7 +360,7 @@ class PeerTable:
             excluded = {*self.lost, *hidden, *self.adrift, *tight}
             if self.is_apart:
                 excluded.update(range(len(distances)))
-            self.links.end_epoch(tick, here, distances, excluded, tight if self.marks_links else set())
+            self.links.end_epoch(tick, here, distances, excluded, self._strained() | tight if self.marks_links else set())
 
     def _place_absent_drones(self, altitude: float) -> None:
         """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""
@@ -379,6 +379,11 @@ class PeerTable:
             if self.links.holds[robot] or distances[robot] <= self.margins.max_length[robot]
         ]
         return {robot for robot in near if not sensed.is_clear(robot, float(self.margins.sight[robot]))}
+
+    def _strained(self) -> set[int]:
+        """Return the robots whose links should be replaced by others before they hold this robot back."""
+        sight = self.margins.sight
+        return {robot for robot in self.links.maintained if self.sensed.is_strained(robot, float(sight[robot]))}
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.

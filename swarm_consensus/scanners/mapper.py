@@ -22,6 +22,7 @@ from swarm_consensus.robot.planning.extensions import ObstacleMapping
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import Prism, blocking_walls
+from swarm_consensus.safety.sight.wall_count import LinkReach
 from swarm_consensus.utilities.arrays import Array
 
 if TYPE_CHECKING:
@@ -38,6 +39,7 @@ class Mapper(ObstacleMapping):
         self._site = SiteMap((), config.fence, clearance + scan_margin(config))
         self._site.needs_free_space = config.senses_walls
         self._site.link_width = _link_width(config) if config.senses_walls else 0.0
+        self._site.links = _link_reach(config) if config.walls_block else None
         self._selections = [ScanSelection(self._site, model) for model in config.vehicle.scanners]
         self._way_back: SensedPaths | None = None
         self._layout: object = None  # what the static layers were made from
@@ -83,6 +85,13 @@ class Mapper(ObstacleMapping):
 
     def around(self, position: Array, goal: Array, waypoint: Array) -> Array:
         return self._paths.around(position, goal, waypoint)
+
+
+def _link_reach(config: AgentConfig) -> LinkReach:
+    """Return the reach of links for planning, with the widest margin of any link."""
+    widest = max(peer.reach for peer in config.roster)
+    error = max(peer.localisation[0] for peer in config.roster)
+    return LinkReach(config.radio_range, config.wall_ranges, sight_margin(widest, widest) + 2.0 * error)
 
 
 def _link_width(config: AgentConfig) -> float:

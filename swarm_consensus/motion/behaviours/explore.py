@@ -5,7 +5,7 @@ which it is the nearest robot (Yamauchi, "Frontier-based exploration using multi
 robots, the one nearer to its target goes first and the other follows (`yield_requests`). A robot that remains
 blocked avoids its target for a while, with exponential back-off.
 
-If any robot has a scanner, `common.mapping_team` runs instead.
+If any robot has a scanner, `exploration.explorer` runs instead.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from numpy.typing import NDArray
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.home import home
-from swarm_consensus.motion.behaviours.common.mapping_team import SiteExplorer
 from swarm_consensus.motion.behaviours.common.search_grid import SIGHT, TRACKING_MARGIN, SearchGrid, unexplored_at
+from swarm_consensus.motion.exploration.explorer import SiteExplorer
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.safety.obstacles import Prism, blocking_walls

@@ -35,7 +35,8 @@ _MOVES = np.array([(i, j) for i in (-1, 0, 1) for j in (-1, 0, 1) if i or j])
 _ATTACHED = 1.0  # m, from the start to the nearest passable cell
 _LEAST = 2.5 * CELL  # m of clearance, so that no move jumps over a wall
 _NOOK = 25  # cells; less unknown space that the robot would fit into is not reported as unreachable
-_RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
+_AROUND = np.arange(-9, 10, 2)  # cells from a target along both axes, that its openness samples
+_RIM = 10  # cells around the mapped tiles, so that the frontier at their edge is found
 
 
 def window(site: SiteMap, borders: StaticLayer | None, low: NDArray[np.intp], high: NDArray[np.intp]) -> Work[Cells]:
@@ -54,7 +55,7 @@ def window(site: SiteMap, borders: StaticLayer | None, low: NDArray[np.intp], hi
 
 def open_blocks(cells: Cells, clearance: float) -> Work[tuple[Mask, Array]]:
     """Return the cells that keep `clearance`, m, from occupied ones, and the blocks of 2 by 2 cells for `flood`."""
-    passable, ny = (yield from _clear(cells, max(clearance - 0.5 * CELL, _LEAST))), cells.shape[1]
+    passable, ny = (yield from clear_of_walls(cells, max(clearance - 0.5 * CELL, _LEAST))), cells.shape[1]
     lengths = np.empty(((len(cells) + 1) // 2 + 2, (ny + 1) // 2 + 2))  # -1 on the rim and where impassable
     lengths[[0, -1]] = -1.0
     for strip in _strips(cells):
@@ -117,6 +118,8 @@ class Frontiers:
     ----------
     places, costs, areas
         For each target its position, the length of the path to it, m, and the area of its unknown region, m^2.
+    openness
+        The share of such regions in the square metres around each target: about a half at a wide frontier.
     is_whole
         Whether the whole map is searched.
     """
@@ -134,10 +137,9 @@ class Frontiers:
         """Find the targets. Paths may come `slack`, m, nearer to walls than the clearance."""
         cells = self._cells = yield from window(self._site, self._borders, self._low, self._high)
         start = self._here - self._corner
-        # thick enough that no sample of a line skips them
-        self._walls = yield from _locally(lambda part: grown(part == OCCUPIED, 1), 1, cells)
+        self._clearance = self._site.clearance - slack
         # The nearest unknown cell is reached through known space anyway, and the robot's own cells may be unknown.
-        costs = self._costs = yield from travel_costs(cells, start.real, start.imag, self._site.clearance - slack)
+        costs = self._costs = yield from travel_costs(cells, start.real, start.imag, self._clearance)
         # without what is narrower than 3 cells
         self._unknown = yield from _locally(lambda part: grown(~grown(part != UNKNOWN, 1), 1), 2, cells)
         self._beside_free = yield from _locally(lambda part: grown(part == FREE, 1), 1, cells)
@@ -159,6 +161,10 @@ class Frontiers:
         self.places = self._places(targets if stands is None else targets + stands.take(targets))
         self.costs: Array = costs.take(targets)
         self.areas: Array = CELL**2 * sizes.take(targets).astype(float)
+        x, y = np.divmod(targets, ny)
+        around = np.ravel_multi_index((x[:, None, None] + _AROUND[:, None], y[:, None, None] + _AROUND), sizes.shape, "clip")
+        self.openness: Array = (sizes.take(around) > 0).mean(axis=(1, 2))
+        yield 2 * around.size
 
     def _places(self, cells: NDArray[np.intp]) -> Points:
         """Return the centres of cells, given by flat index."""
@@ -172,7 +178,7 @@ class Frontiers:
         the most rows that an offset spans.
         """
         reach = self._site.clearance - CELL
-        fits, halo = (yield from _clear(self._cells, self._site.clearance)), math.ceil(reach / CELL) + 1
+        fits, halo = (yield from clear_of_walls(self._cells, self._site.clearance)), math.ceil(reach / CELL) + 1
         within = yield from _locally(lambda a, b: a & _near(b, reach), halo, self._unknown, fits, cost=2)
         sizes = yield from _region_sizes(within)
         return fits, (yield from _locally(_offsets, halo, fits, sizes, cost=12)), halo
@@ -198,15 +204,18 @@ class Frontiers:
             yield sizes[strip].size + 2 * len(cells) * len(robots)
         return found
 
-    def visible_from(self, place: complex, radius: float) -> Work[Mask]:
-        """Return which targets are within `radius`, m, of a place, with no mapped wall in between."""
-        visible = np.asarray(np.abs(self.places - place) <= radius)
-        shares = np.linspace(0.0, 1.0, math.ceil(radius / (2.0 * CELL)) + 1)
-        lines = (place - self._corner + (self.places[visible, None] - place) * shares) / CELL
-        samples = np.ravel_multi_index((lines.real.astype(int), lines.imag.astype(int)), self._walls.shape, "clip")
-        visible[visible] = ~self._walls.take(samples).any(axis=1)
-        yield 5000 + 3 * samples.size
-        return visible
+    def within(self, radius: float) -> tuple[Cells, Mask, complex]:
+        """Return the cells within `radius`, m, along both axes, those that the robot can reach, and their corner."""
+        centre, half = (self._here - self._corner) / CELL, math.ceil(radius / CELL)
+        west, south = max(int(centre.real) - half, 0), max(int(centre.imag) - half, 0)
+        part = np.s_[west : int(centre.real) + half, south : int(centre.imag) + half]
+        return self._cells[part], np.isfinite(self._costs[part]), self._corner + CELL * complex(west, south)
+
+    def costs_to(self, target: complex, places: Points) -> Work[Array]:
+        """Return the length of the path to a target from each of some places that the robot can reach, m."""
+        start, cells = target - self._corner, (places - self._corner) / CELL
+        costs = yield from travel_costs(self._cells, start.real, start.imag, self._clearance)
+        return np.asarray(costs[cells.real.astype(np.intp), cells.imag.astype(np.intp)])
 
 
 def _strips(grid: NDArray[Any], shift: int = 0) -> list[slice]:
@@ -228,7 +237,7 @@ def _locally(function: Callable[..., Any], halo: int, *grids: NDArray[Any], cost
     return result
 
 
-def _clear(cells: Cells, distance: float) -> Work[Mask]:
+def clear_of_walls(cells: Cells, distance: float) -> Work[Mask]:
     """Return the cells that are at least `distance`, m, from all occupied ones."""
     return _locally(lambda part: ~_near(part == OCCUPIED, distance), math.ceil(distance / CELL), cells, cost=2)
 

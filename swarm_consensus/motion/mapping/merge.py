@@ -116,6 +116,7 @@ class SharedLayers:
         self._outvoted: frozenset[Layer] | None = frozenset()  # None: to be counted again
         self._ignored: frozenset[Layer] = frozenset()  # the result of the last count
         self._changed: set[Key] = set()
+        self.retractions = 0  # rises when a tile is removed, or the outvoted layers change
 
     def keys(self) -> KeysView[Key]:
         """Return the tiles that any layer has."""
@@ -139,6 +140,7 @@ class SharedLayers:
             if other[0] != layer[0]:
                 self._compare((min(layer, other), max(layer, other)), old, tile, theirs)
         if tile is None:
+            self.retractions += 1
             self._keys[layer].discard(key)
             if not self._keys[layer]:
                 del self._keys[layer]
@@ -172,6 +174,7 @@ class SharedLayers:
                     confirm[b].add(a[0])
             lost = {a for a, b in conflicts if len(confirm[b]) + (b == self.own) > len(confirm[a])}
             for layer in lost ^ self._ignored:
+                self.retractions += 1
                 self._changed.update(self._keys.get(layer, ()))
             self._outvoted = self._ignored = frozenset(lost)
         return self._outvoted

@@ -14,8 +14,9 @@ import numpy as np
 
 from swarm_consensus.motion.mapping.observations import Observations
 from swarm_consensus.motion.mapping.static_layer import StaticLayer
-from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cells, Key, Points, assemble
+from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, Cells, Key, Points, assemble
 from swarm_consensus.safety.scan import Scan
+from swarm_consensus.safety.sight.wall_count import LinkReach
 from swarm_consensus.utilities.arrays import Array
 
 DOUBT: Final = 30.0  # s after its last observation, at the earliest, from which an obstacle may have gone
@@ -26,6 +27,8 @@ _MOVED: Final = 0.015  # m by which the average return in a cell must move to co
 
 class TeamReports(Protocol):
     """The observations of teammates. Their owner calls `SiteMap.touch` for each tile that changes."""
+
+    retractions: int  # rises when observations are withdrawn or outvoted
 
     def keys(self) -> Iterable[Key]:
         """Return the tiles that teammates have reported."""
@@ -59,6 +62,8 @@ class SiteMap:
         Whether scans that show only known walls must be mapped too. The first call of `tile` or `window` sets it.
     link_width
         The narrowest gap through which the robot's links keep their line of sight, m; 0 if they need none.
+    links
+        How far links reach among the walls; None if walls do not weaken the radio.
     """
 
     def __init__(self, walls: Collection[Array], fence: Array, clearance: float) -> None:
@@ -71,7 +76,11 @@ class SiteMap:
         self.now = 0.0
         self.needs_free_space = False
         self.link_width = 0.0
-        self._touches = self._merges = 0
+        self.links: LinkReach | None = None
+        self._touches = 0
+        self._merges = 0
+        self._ever_free: dict[Key, Cells] = {}
+        self._retractions = 0  # of the reports, when that was last cleared
         self._merged: dict[Key, Cells | None] = {}
         self._stale: dict[Key, None] = {}  # tiles whose obstacles are out of date, oldest first
         self._reported: dict[Key, float] = {}  # s, when teammates last changed each tile
@@ -100,6 +109,7 @@ class SiteMap:
     def forget(self) -> None:
         """Drop all own observations."""
         self.own.clear()
+        self._ever_free.clear()
 
     def keys(self) -> set[Key]:
         """Return the tiles that this robot or a teammate has seen."""
@@ -123,11 +133,34 @@ class SiteMap:
                 self._merged[key], self._merges = tile, self._merges + 1
         return tile
 
+    def ever_free(self, key: Key) -> Cells | None:
+        """Return 1 for the cells of a tile that any robot has seen empty, even if they are occupied by now.
+
+        A cell stays in it until observations are withdrawn or outvoted.
+        """
+        sensed, own = self.sensed(key), self.own.ever_free(key)
+        if self.reports is not None and self.reports.retractions != self._retractions:
+            self._retractions = self.reports.retractions
+            self._ever_free.clear()
+        if sensed is None:
+            return None
+        free = self._ever_free.setdefault(key, np.zeros_like(sensed))
+        free |= sensed == FREE
+        if own is not None:
+            free |= own
+        return free
+
     def tile(self, key: Key) -> Cells:
         """Return a tile of all layers. Known walls and all beyond the fence are occupied."""
         self.needs_free_space = True
         sensed, static = self.sensed(key), self.static.tile(key)
         return static if sensed is None else np.maximum(sensed, static)
+
+    def state_at(self, x: float, y: float) -> int:
+        """Return the state of the cell at a point, m, in all layers."""
+        column, i = divmod(math.floor(x / CELL), TILE)
+        row, j = divmod(math.floor(y / CELL), TILE)
+        return int(self.tile((column, row))[i, j])
 
     def window(self, i: int, j: int, nx: int, ny: int) -> Cells:
         """Return the (nx, ny) cells of all layers from cell (i, j) on."""

@@ -4,7 +4,8 @@ Walls stand still, so a cell that a scan has once shown to be free contains none
 link, a robot uses its own scans and those of the other end, which sends them as `LinkCells`. It never uses a third
 robot's, so a mislocalised robot endangers only its own links. Every other cell counts as a wall (`sight.cells`).
 
-Where walls only attenuate, a link within the `unmapped_range` may cross such cells (`sight.links`).
+Where walls only attenuate, a link may cross such cells while it is short enough for the walls that they may contain
+(`link_walls`). That count uses the scans of all robots.
 """
 
 from __future__ import annotations
@@ -18,17 +19,19 @@ import numpy as np
 from msgspec import Raw
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.motion.mapping.link_cells import Layer, LinkCells, add_to, free_along, mark
+from swarm_consensus.motion.mapping.link_cells import LinkCells, add_to, free_along, mark
+from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.tiles import CELL, Cells, Key, assemble
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Note, packed
-from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.peers.link_walls import CountedWalls
 from swarm_consensus.safety.config import sight_room
 from swarm_consensus.safety.constraints import Constraints
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.sight.cells import Points, SightLine, beside, is_clear, rows_of
 from swarm_consensus.safety.sight.links import Attenuation
+from swarm_consensus.safety.sight.wall_count import CELL_RADIUS
 
 TOPIC: Final = "sight"
 _EVERY: Final = 0.25  # s between two messages, and between two readings of the map for a link
@@ -37,12 +40,13 @@ _NEAR: Final = 1.0  # m from this robot, within which the cells of a message mus
 _AGAIN: Final = 15.0  # s after which a robot glances along a link again, since a person may have hidden it
 _PEEK: Final = 0.05  # m of extra clearance; a link with less is not formed, and is dropped even if it is short
 _ACROSS: Final = 4  # constraints of a link that may touch cells on both sides
-_RADIUS: Final = 0.072  # m, of a disc that contains a cell with a millimetre to spare
+_SHORTER: Final = 1.0  # m below its range, within which a link's length constraint can be active
+_AHEAD: Final = 1.5  # epochs of both robots' travel after which a link is tested for `is_strained`
 _decoder: Final = msgspec.msgpack.Decoder(LinkCells)
 
 
 class SensedSight:
-    """`free` is the layer of cells that this robot's scans have shown to be free at some time. Call `update` first.
+    """Call `update` first.
 
     Attributes
     ----------
@@ -51,12 +55,14 @@ class SensedSight:
         that way resets this to None.
     """
 
-    def __init__(self, config: AgentConfig, peers: PeerTable, free: Layer) -> None:
+    def __init__(self, config: AgentConfig, peers: PeerTable, site: SiteMap) -> None:
         self._config = config
         self._places = peers.places
-        self._scanned = free
+        self._scanned = site.own.ever_free
         self._through = Attenuation(config, peers)
-        self._range = unmapped_range(config.wall_ranges)[0]
+        self._counted = CountedWalls(config, self._through, site.ever_free, float(peers.margins.sight.max()))
+        self._range = self._counted.reach.unseen
+        self._ends: dict[int, tuple[complex, complex]] = {}  # m, of each link at the last `is_strained`
         self._every = max(round(_EVERY * config.rate), 1)
         self._rooms = [sight_room(config.roster, peer) for peer in config.roster]
         self._errors = [peer.localisation[0] for peer in config.roster]  # m, by which a robot misplaces what it sees
@@ -72,14 +78,16 @@ class SensedSight:
 
     def update(self, tick: int, is_placed: bool) -> None:
         """Begin a tick. `is_placed` says that the robot is within its error bounds, and so keeps clear of walls."""
-        self._tick, own = tick, self._config.index
+        own = self._config.index
+        self._tick = tick
+        self._counted.tick = tick
         if not is_placed:
             self._forget(own)
         elif (tick + own) % self._every == 0:  # a scanner with a blind sector never shows the cells under it
             here, clearance = complex(self._places.here.x, self._places.here.y), self._rooms[own]
             (i, j), count = _cell(here.real - clearance, here.imag - clearance), math.ceil(2.0 * clearance / CELL) + 1
             centres = CELL * (np.arange(count)[:, None] + 1j * np.arange(count) + complex(i + 0.5, j + 0.5))
-            mark(self._told.setdefault(own, {}), i, j, np.abs(centres - here) <= clearance - _RADIUS)
+            mark(self._told.setdefault(own, {}), i, j, np.abs(centres - here) <= clearance - CELL_RADIUS)
 
     def _free(self, key: Key) -> Cells | None:
         """Return the cells of a tile that this robot knows to be free by itself."""
@@ -90,13 +98,16 @@ class SensedSight:
         """Add the constraints that keep the link to a robot `margin`, m, from every cell that may be a wall."""
         through, ahead = self._through, self._config.period + self._config.vehicle.silence
         link = self._link(robot, margin, through.step)
+        if through.is_within(robot, self._range - _SHORTER):
+            return
+        if self._config.wall_ranges:
+            reach = self._counted.keep(into, robot, link, self._tail(), limit)
+            if reach is None:
+                return
+            through.keep(into, robot, self._counted.ranges_from(reach), limit)
         cells = self._cells(robot, link)
         rows = rows_of(link, cells) if len(cells) else []
         near = sum([gap <= link.step for _, gap in rows])
-        if near:
-            through.keep(into, robot, (self._range,), limit)
-        if through.is_within(robot, self._range):
-            return
         for normal, gap in rows:
             into.add(normal.real, normal.imag, 0.0, 0.0, gap / ahead, limit)
         if self.glance is not None and robot == self._watched and self.is_clear(robot, margin):
@@ -110,7 +121,36 @@ class SensedSight:
             return True
         here = self._places.here
         link = self._link(robot, margin, math.hypot(here.x - here.u, here.y - here.v) + _PEEK)
+        if self._config.wall_ranges:
+            reach = self._counted.range_of(robot, link, self._tail())
+            if self._through.is_within(robot, reach):
+                return True
         return is_clear(link, self._cells(robot, link))
+
+    def is_strained(self, robot: int, margin: float) -> bool:
+        """Return whether a link through walls will soon hold its robots back. Call it once per epoch.
+
+        Another link needs two epochs to take over, so both robots are assumed to go on as in the last one.
+        """
+        if not self._config.wall_ranges:
+            return False
+        link = self._link(robot, margin, self._through.step)
+        own, other = self._ends.get(robot, (link.own, link.other))
+        self._ends[robot] = link.own, link.other
+        length = abs(link.other - link.own)
+        link.own += _AHEAD * (link.own - own)
+        link.other += _AHEAD * (link.other - other)
+        link.tail = link.other
+        growth = max(abs(link.other - link.own) - length, 0.0)
+        if length + growth > self._config.radio_range:  # also if the other robot's position is unknown
+            return True
+        if self._through.is_within(robot, self._range - _SHORTER - growth):
+            return False
+        reach = self._counted.range_of(robot, link, link.own)
+        return not self._through.is_within(robot, reach - 0.5 * _SHORTER - growth)
+
+    def _tail(self) -> complex:
+        return complex(self._places.here.u, self._places.here.v)
 
     def look_along(self, robots: Sequence[int]) -> None:
         """Glance at one of the robots whose links are not clear, if this robot has not moved since the last call."""
@@ -136,7 +176,7 @@ class SensedSight:
             step=step,
             margin=margin,
             rooms=(self._rooms[own], self._rooms[robot]),
-            radius=_RADIUS + max(self._errors[own], self._errors[robot]),
+            radius=CELL_RADIUS + max(self._errors[own], self._errors[robot]),
         )
 
     def _cells(self, robot: int, link: SightLine) -> Points:

@@ -59,7 +59,7 @@ class Neighbours(PeerTable):
         if config.senses_walls:
             from swarm_consensus.robot.peers.link_sight import SensedSight  # noqa: PLC0415 - few robots need it
 
-            self.sensed = SensedSight(config, self, site.own.ever_free)
+            self.sensed = SensedSight(config, self, site)
         walled = bool(config.obstacles) or any(peer.sees for peer in config.roster)  # links can catch on any wall
         self.link_state = LinkState(
             config.index, count, config.max_age, config.lost_after, config.rate, walled, self.marks_links

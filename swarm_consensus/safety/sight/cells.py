@@ -71,7 +71,9 @@ def rows_of(link: SightLine, cells: Points) -> list[Row]:
     tail = (link.tail - link.own) / axis
     rows: list[Row] = [(1j, 0.0), (-1j, 0.0), (-1.0, 0.0)]  # only straight towards the other robot
     if min(length, tail.real) > link.rho + link.step:
-        cells = _between(link, (cells - link.own) / axis, length, tail)
+        cells = (cells - link.own) / axis
+        first, last = touchable(link, length, tail, link.step)
+        cells = cells[(cells.real >= first) & (cells.real <= last)]
         left, leftmost = _left(link, cells, length, tail)
         right, rightmost = _left(link, cells.conj(), length, tail.conjugate())
         if link.rho or leftmost >= -rightmost:
@@ -86,9 +88,15 @@ def is_clear(link: SightLine, cells: Points) -> bool:
     return all(gap > link.step for _, gap in rows_of(link, cells))
 
 
-def _between(link: SightLine, cells: Points, length: float, tail: complex) -> Points:
-    """Return the cells that are not beyond the ends of a link from 0 to `length`."""
-    spread = link.rho + link.step
+def touchable(link: SightLine, length: float, tail: complex, moved: float) -> tuple[float, float]:
+    """Return from where to where, m, the centre of a disc may lie whose wall touches a link from 0 to `length`.
+
+    `tail` is the other robot's in that frame, and this end may have `moved` that far from 0, m.
+    """
+    spread = link.rho + moved
+    if min(length, tail.real) <= spread:  # the link may point anywhere
+        around = link.margin + link.radius + spread + abs(tail - length)
+        return -around, length + around
     tilt = max(math.asin(spread / length), abs(cmath.phase(tail)) + math.asin(spread / abs(tail)))
     first, last = [
         math.sqrt(max(clearance * clearance - link.margin**2, 0.0)) * math.cos(tilt)
@@ -96,8 +104,7 @@ def _between(link: SightLine, cells: Points, length: float, tail: complex) -> Po
         - link.radius
         for clearance in link.rooms
     ]
-    along = cells.real
-    return cells[(along >= first - link.step) & (along <= max(length, tail.real) + link.rho - last)]
+    return first - moved, max(length, tail.real) + link.rho - last
 
 
 def _left(link: SightLine, cells: Points, length: float, tail: complex) -> tuple[list[Row], float]:

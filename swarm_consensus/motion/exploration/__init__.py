@@ -1,0 +1,1 @@
+"""Exploration of an unknown site with scanners. `explorer` is the behaviour, and names the other modules."""

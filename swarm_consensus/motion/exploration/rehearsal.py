@@ -1,0 +1,184 @@
+"""Plays a joint plan through in steps: each robot follows its route, and waits whenever a step would split the team.
+
+The team holds a spanning tree of links. A step that overstretches one of them is taken only if another link, which is
+already good before the step, joins the two parts. Relays and changes of links therefore need no rules of their own.
+A robot also waits behind one that is ahead of it in a queue. Points are complex numbers, x + iy, m.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.safety.sight.wall_count import CELL_RADIUS, Band, FreeCells, LinkReach
+
+CAP = 12.0
+GOOD: Final = 0  # a link that has the planner's margin
+TIGHT: Final = 1  # one that the shield would just allow
+BROKEN: Final = 2
+_SPARE_LENGTH: Final = [1.0, 0.5]  # m by which a good and a tight link are shorter than the shield's limit
+_SPARE_SHARE: Final = (0.2, 0.1)  # the same as a share of the longest link, if that is less
+_SPARE_THROUGH: Final = [0.3, 0.15]  # m by which their bands are wider than the shield's margin, if they may cross walls
+_SPARE_IN_SIGHT: Final = [0.15, 0.0]  # and if they may not
+_ENDS: Final = -0.15  # m by which a band extends beyond the robots; walls keep farther from them
+_GRID: Final = 5.0  # 1/m; links whose ends round to the same points share their grade
+_COLUMN_COST: Final = 20  # of a column of cells, in the units of `frontiers`
+_LINK_COST: Final = 30
+
+
+class LinkGrades:
+    """Grades links of at most `longest`, m. One up to `beside`, m, is between adjacent robots, and always good.
+
+    `walls` is None if they do not weaken the radio.
+    """
+
+    def __init__(self, longest: float, beside: float, walls: tuple[LinkReach, FreeCells] | None) -> None:
+        self._longest = longest
+        self._walls = walls
+        self._spare = [min(_SPARE_LENGTH[grade], _SPARE_SHARE[grade] * longest) for grade in (GOOD, TIGHT)]
+        self._short = longest - self._spare[GOOD]  # m, up to which every link is good
+        self._half_widths = [0.0, 0.0]  # m
+        if walls is not None:
+            reach = walls[0]
+            self._short = min(self._short, max(beside, self._short - reach.ranges[0] + reach.unseen))
+            spare = _SPARE_THROUGH if len(reach.ranges) > 1 else _SPARE_IN_SIGHT
+            self._half_widths = [reach.margin + CELL_RADIUS + spare[grade] for grade in (GOOD, TIGHT)]
+        self._known: dict[tuple[int, int, int, int, int], bool] = {}
+        self.cost = 0  # of all calls so far
+
+    def grade(self, one: complex, other: complex, worst: int = TIGHT) -> int:
+        """Return the grade of a link; `BROKEN` also if it is worse than `worst`."""
+        self.cost += _LINK_COST
+        length = abs(other - one)
+        if length <= self._short:
+            return GOOD
+        for grade in range(int(length > CAP), min(worst, TIGHT) + 1):
+            if length <= self._longest - self._spare[grade] and self._passes_walls(one, other, length, grade):
+                return grade
+        return BROKEN
+
+    def _passes_walls(self, one: complex, other: complex, length: float, grade: int) -> bool:
+        if self._walls is None:
+            return True
+        x, y, u, v = one.real, one.imag, other.real, other.imag
+        key = (round(_GRID * x), round(_GRID * y), round(_GRID * u), round(_GRID * v), grade)
+        passes = self._known.get(key)
+        if passes is None:
+            reach, cells = self._walls
+            half, before = self._half_widths[grade], reach.visited
+            lost = reach.ranges[0] - reach.along(cells, Band(x, y, u, v, half, half, _ENDS, _ENDS))  # m, in walls
+            passes = length <= self._longest - lost - self._spare[grade]
+            self._known[key] = passes
+            self.cost += _COLUMN_COST * (reach.visited - before)
+        return passes
+
+
+class Link:
+    def __init__(self, one: int, other: int, grade: int) -> None:
+        self.one = one
+        self.other = other
+        self.grade = grade
+
+
+class Rehearsal:
+    """A team at `places`. Its links may become as bad as the grade `tolerated`, or stay as bad as they are.
+
+    Robots in a queue keep a `gap`, m.
+
+    Attributes
+    ----------
+    tree
+        The best spanning tree at the start.
+    """
+
+    def __init__(self, grades: LinkGrades, places: list[complex], tolerated: int, gap: float) -> None:
+        self._gap = gap
+        self._grades = grades
+        self._places = places
+        self._tolerated = tolerated
+        self.tree: list[Link] = []
+        groups = list(range(len(places)))
+        for worst in (GOOD, TIGHT, BROKEN):
+            for _, one, other in _pairs_apart(places, groups):
+                if groups[one] != groups[other] and grades.grade(places[one], places[other], worst) <= worst:
+                    self.tree.append(Link(one, other, worst))
+                    _join(groups, one, other)
+
+    def run(self, routes: list[list[complex]], queues: list[list[int]], steps: int) -> tuple[list[list[int]], int]:
+        """Return each robot's index in its route after 0 to `steps` steps, and the sum of the last links' grades.
+
+        Each of the `queues` lists robots from the first to the last, and each robot is in one.
+        """
+        count, tree = len(routes), self.tree
+        at, done = self._places, [0] * count
+        progress = [done]
+        while len(progress) <= steps:
+            wanted = [route[min(index + 1, len(route) - 1)] for route, index in zip(routes, done, strict=True)]
+            movers = [robot for robot in self._free_to_move(queues, at, wanted) if done[robot] + 1 < len(routes[robot])]
+            before, done = done, done.copy()
+            for group in [movers, *[[robot] for robot in movers if len(movers) > 1]]:
+                ahead = at.copy()
+                for robot in group:
+                    ahead[robot] = wanted[robot]
+                links = self._links_after(tree, at, ahead)
+                if links is not None:
+                    tree = links
+                    at = ahead
+                    for robot in group:
+                        done[robot] += 1
+                    if group is movers:
+                        break
+            progress += [done] * (steps + 1 - len(progress) if done == before else 1)
+        return progress, sum([link.grade for link in tree])
+
+    def _free_to_move(self, queues: list[list[int]], at: list[complex], wanted: list[complex]) -> list[int]:
+        """Return the robots whose step does not end at one before them in their queue, the last ones first."""
+        free = []
+        for queue in queues:
+            taken: list[complex] = []
+            for robot in queue:
+                step = wanted[robot]
+                if any([abs(step - each) < min(self._gap, abs(at[robot] - each)) for each in taken]):
+                    taken.append(at[robot])
+                else:
+                    taken.append(step)
+                    free.append(robot)
+        return free[::-1]
+
+    def _links_after(self, tree: list[Link], at: list[complex], ahead: list[complex]) -> list[Link] | None:
+        """Return a spanning tree after a step, or None if the step splits the team."""
+        grades, kept = self._grades, []
+        for link in tree:
+            one, other = link.one, link.other
+            if ahead[one] == at[one] and ahead[other] == at[other]:
+                kept.append(link)
+                continue
+            worst = max(link.grade, self._tolerated)
+            grade = grades.grade(ahead[one], ahead[other], worst)
+            is_shorter = abs(ahead[one] - ahead[other]) <= abs(at[one] - at[other])
+            if grade <= worst and (grade < BROKEN or is_shorter):
+                kept.append(link if grade == link.grade else Link(one, other, grade))
+        if len(kept) == len(tree):
+            return kept
+        groups, worst = list(range(len(at))), self._tolerated
+        for link in kept:
+            _join(groups, link.one, link.other)
+        for _, one, other in _pairs_apart(ahead, groups):
+            if groups[one] != groups[other]:
+                grade = grades.grade(ahead[one], ahead[other], worst)
+                if grade <= worst and grades.grade(at[one], at[other], worst) <= worst:
+                    kept.append(Link(one, other, grade))
+                    _join(groups, one, other)
+        return kept if len(kept) == len(tree) else None
+
+
+def _pairs_apart(places: list[complex], groups: list[int]) -> list[tuple[float, int, int]]:
+    """Return the distance and both robots of each pair from different groups, the nearest first."""
+    pairs = [(one, other) for one in range(len(places)) for other in range(one) if groups[one] != groups[other]]
+    return sorted([(abs(places[one] - places[other]), one, other) for one, other in pairs])
+
+
+def _join(groups: list[int], one: int, other: int) -> None:
+    old, new = groups[other], groups[one]
+    for robot in range(len(groups)):
+        if groups[robot] == old:
+            groups[robot] = new

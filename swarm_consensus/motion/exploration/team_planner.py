@@ -1,0 +1,244 @@
+"""The robot that plans for a connected team: it chooses destinations, searches for a plan, and watches the progress.
+
+A team normally spreads out. If it stands still, or sees none of its targets for long, it travels as a convoy to one
+target. If that makes no progress either, the target has failed, and the team closes up before it tries again.
+Points are complex numbers, x + iy, m.
+"""
+
+from __future__ import annotations
+
+import math
+from enum import Enum, auto
+from typing import NamedTuple
+
+import numpy as np
+
+from swarm_consensus.motion.behaviour import Briefing, Situation
+from swarm_consensus.motion.exploration.course import PATIENCE_S, STEP
+from swarm_consensus.motion.exploration.joint_plan import Destination, Job, Member, Plan, PlanSearch, Preference
+from swarm_consensus.motion.exploration.rehearsal import GOOD, TIGHT, LinkGrades
+from swarm_consensus.motion.exploration.roadmap import Roadmap
+from swarm_consensus.motion.exploration.targets import AROUND, Targets, TargetSearch, places_of
+from swarm_consensus.motion.exploration.team_note import MOST, SHOWN, Track, track_of
+from swarm_consensus.motion.mapping.site_map import SiteMap
+from swarm_consensus.motion.mapping.tiles import CELL, UNKNOWN, assemble
+from swarm_consensus.motion.planning.progress import ProgressWatch
+from swarm_consensus.safety.sight.wall_count import FreeCells
+from swarm_consensus.utilities.work import Work
+
+DESTINATIONS = 10  # targets that a plan is rated by
+APART = 3.0  # m between two of them, at least
+PENALTY = 8.0  # m of a target's penalty that leave 1 / e of its worth
+FRUITLESS_S = 30.0  # s without a seen target, beyond twice the travel to the nearest, after which a convoy forms
+CLOSING_S = 8.0  # s for which a team closes up
+GAP = 0.3
+BESIDE = 0.8  # m beyond the separation, within which two robots are adjacent
+# Where links through walls are short, a robot that stays behind must be fetched later. Near work and a close team are
+# then worth more.
+LONG_LINKS, SHORT_LINKS = Preference(8.0, 0.0), Preference(5.0, 0.08)
+
+
+class Formation(Enum):
+    SPREAD = auto()
+    CONVOY = auto()
+    CLOSING_UP = auto()
+
+
+class TeamPlan(NamedTuple):
+    tick: int  # at which the tracks begin
+    tracks: dict[int, Track]  # by robot
+    is_done: bool
+
+
+class TeamPlanner:
+    """Call `observe` in every tick, also while `plan` is at work."""
+
+    def __init__(self, briefing: Briefing, site: SiteMap, search: TargetSearch) -> None:
+        self._briefing = briefing
+        self._site = site
+        self._search = search
+        self._rng = np.random.default_rng(briefing.index)
+        self._speeds = briefing.speeds or (briefing.speed,)
+        self._patience = PATIENCE_S + STEP / min([speed for speed in self._speeds if speed > 0.0])  # s
+        self.formation = Formation.SPREAD
+        self._deadline = math.inf  # s, of a spread team's next seen target, or of closing up
+        self._convoy_to: complex | None = None
+        self._convoy_watch = ProgressWatch(STEP)
+        self._moved_at = 0.0  # s, when a robot last moved by `STEP`
+        self._motions: dict[int, tuple[complex, complex]] = {}  # by robot: where that was, and in which direction
+        self._jobs: dict[int, tuple[complex | None, int]] = {}  # the last plan by robot: its destination and `Job.by`
+        self._now: Situation
+
+    def restart(self) -> None:
+        self.formation = Formation.SPREAD
+        self._deadline = math.inf
+        self._motions = {}
+        self._jobs = {}
+
+    def observe(self, situation: Situation) -> None:
+        self._now = situation
+        self._convoy_watch.elapse(self._briefing.period)
+        for robot, place in self._places().items():
+            before = self._motions.get(robot)
+            if before is None or abs(place - before[0]) > STEP:
+                self._motions[robot] = place, 0j if before is None else place - before[0]
+                self._moved_at = self._site.now
+
+    def plan(self) -> Work[TeamPlan]:
+        here = places_of(self._now)[0]
+        found = yield from self._search.find(self._now, max([abs(each - here) for each in self._places().values()]))
+        if found is None or not len(found.places):
+            self.restart()
+            return TeamPlan(self._now.tick, {} if found is None else (yield from self._way_home(found)), True)
+        self._change_formation()
+        if self.formation is Formation.CLOSING_UP:
+            tracks = yield from self._meeting(found.roadmap, self._middle())
+        else:
+            tracks = yield from self._exploring(found)
+        return TeamPlan(self._now.tick, tracks, False)
+
+    def _change_formation(self) -> None:
+        now, targets = self._site.now, {place for place, _ in self._jobs.values() if place is not None}
+        if self.formation is Formation.CLOSING_UP:
+            if now > self._deadline:
+                self._form_convoy()
+        elif any(self._site.state_at(place.real, place.imag) != UNKNOWN for place in targets):
+            self.formation = Formation.SPREAD
+            self._deadline = math.inf
+            self._moved_at = now
+        elif self.formation is Formation.SPREAD:
+            if now > self._deadline or now - self._moved_at > 0.5 * self._patience:
+                self._form_convoy()
+        elif self._convoy_to is not None and self._convoy_watch.idle > self._patience:
+            self._search.fail(self._convoy_to)
+            self.formation = Formation.CLOSING_UP
+            self._deadline = now + CLOSING_S
+            self._jobs = {}
+
+    def _form_convoy(self) -> None:
+        self.formation = Formation.CONVOY
+        self._convoy_to = None
+        self._jobs = {}
+
+    def _exploring(self, found: Targets) -> Work[dict[int, Track]]:
+        is_convoy = self.formation is Formation.CONVOY
+        destinations = yield from self._destinations(found, 1 if is_convoy else DESTINATIONS)
+        grades = yield from self._grades(found.roadmap)
+        members = self._members()
+        search = PlanSearch(found.roadmap, members, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest + GAP)
+        if is_convoy:
+            plan = search.convoy(0)
+            self._watch_convoy(destinations[0].place, sum(search.remaining(0)))
+        else:
+            last = self._last_plan(found.roadmap, members, destinations)
+            plan = yield from search.best(last, self._preference(), self._rng)
+            travel = 2.0 * min(search.remaining(0)) / self._briefing.speed
+            self._deadline = self._site.now + FRUITLESS_S + travel if math.isinf(self._deadline) else self._deadline
+        self._jobs = {
+            member.robot: (None if job.destination is None else destinations[job.destination].place, members[job.by][0])
+            for member, job in zip(members, plan, strict=True)
+        }
+        moved = [each._replace(place=self._places().get(each.robot, each.place)) for each in members]
+        search = PlanSearch(found.roadmap, moved, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest + GAP)
+        return (yield from _tracks(search, moved, plan))
+
+    def _watch_convoy(self, target: complex, remaining: float) -> None:
+        if self._convoy_to is None or abs(target - self._convoy_to) > AROUND:
+            self._convoy_watch.restart()
+        self._convoy_watch.approach(remaining)
+        self._convoy_to = target
+
+    def _destinations(self, found: Targets, most: int) -> Work[list[Destination]]:
+        """Return the cheapest targets for the team that are `APART`. A convoy keeps its target while that exists."""
+        roadmap = found.roadmap
+        scouts = np.array([member.place for member in self._members() if member.scans])
+        from_team = yield from roadmap.field(np.unique(roadmap.nearest(scouts)))
+        costs = np.minimum(from_team.costs, found.from_here.costs)[found.nodes] + found.penalties
+        if self.formation is Formation.CONVOY and self._convoy_to is not None:
+            costs -= 1e3 * (np.abs(found.places - self._convoy_to) < STEP)
+        destinations: list[Destination] = []
+        while len(destinations) < most and math.isfinite(costs.min()):
+            best = int(costs.argmin())
+            field = yield from roadmap.field(found.nodes[[best]])
+            worth = math.exp(-found.penalties[best] / PENALTY)
+            destinations.append(Destination(complex(found.places[best]), field, worth))
+            costs[field.costs[found.nodes] < APART] = math.inf
+        return destinations
+
+    def _last_plan(self, roadmap: Roadmap, members: list[Member], destinations: list[Destination]) -> Plan | None:
+        """Return the last plan with the destinations that are nearest to its own."""
+        if not self._jobs:
+            return None
+        rows, jobs = {member.robot: row for row, member in enumerate(members)}, []
+        for row, member in enumerate(members):
+            place, by = self._jobs.get(member.robot, (None, member.robot))
+            node = None if place is None else roadmap.nearest(np.array([place])).item()
+            nearest = None if node is None else int(np.argmin([each.field.costs[node] for each in destinations]))
+            jobs.append(Job(nearest, rows.get(by, row)))
+        return tuple(jobs)
+
+    def _preference(self) -> Preference:
+        reach = self._site.links
+        sight = max([scanner.range for scanner in self._briefing.scanners], default=0.0)
+        through_a_wall = self._briefing.link if reach is None else [*reach.ranges, 0.0][1]
+        return LONG_LINKS if through_a_wall > sight else SHORT_LINKS
+
+    def _way_home(self, found: Targets) -> Work[dict[int, Track]]:
+        base = self._briefing.task.base
+        return (yield from self._meeting(found.roadmap, base)) if base is not None and base in self._places() else {}
+
+    def _meeting(self, roadmap: Roadmap, robot: int) -> Work[dict[int, Track]]:
+        """Return the tracks on which all go to one robot."""
+        place = self._places()[robot]
+        destination = Destination(place, (yield from roadmap.field(roadmap.nearest(np.array([place])))), 1.0)
+        grades = yield from self._grades(roadmap)
+        members = self._members()
+        search = PlanSearch(roadmap, members, [destination], grades, TIGHT, 0.0)
+        return (yield from _tracks(search, members, tuple([Job(0, row) for row in range(len(members))])))
+
+    def _middle(self) -> int:
+        """Return the robot that is nearest to all others."""
+        places = self._places()
+        return min(places, key=lambda robot: sum([abs(each - places[robot]) for each in places.values()]))
+
+    def _places(self) -> dict[int, complex]:
+        here, others = places_of(self._now)
+        return {self._briefing.index: here} | dict(zip(self._now.others.tolist(), others.tolist(), strict=True))
+
+    def _members(self) -> list[Member]:
+        """Return this robot, the base, and the others of the lowest indices, up to `MOST` in all."""
+        briefing, places, base = self._briefing, self._places(), self._briefing.task.base
+        authors = () if self._site.reports is None else self._site.reports.authors()
+        robots = sorted(sorted(places, key=lambda robot: (robot not in (briefing.index, base), robot))[:MOST])
+        scouts = [robot for robot in robots if robot in authors and robot not in briefing.task.idle]
+        members = []
+        for robot in robots:
+            speed = self._speeds[robot] if robot < len(self._speeds) else briefing.speed
+            pace = 0.0 if robot == base else speed / max(self._speeds)
+            direction = self._motions.get(robot, (0j, 0j))[1]
+            members.append(Member(robot, places[robot], direction, pace, robot in (scouts or [briefing.index])))
+        return members
+
+    def _grades(self, roadmap: Roadmap) -> Work[LinkGrades]:
+        reach, beside = self._site.links, self._now.widest + GAP + BESIDE
+        if reach is None:
+            return LinkGrades(self._briefing.link, beside, None)
+        x, y = roadmap.places.real / CELL, roadmap.places.imag / CELL
+        west, south = math.floor(x.min()) - 10, math.floor(y.min()) - 10
+        free = assemble(self._site.ever_free, west, south, math.ceil(np.ptp(x)) + 21, math.ceil(np.ptp(y)) + 21)
+        yield 2 * free.size
+        return LinkGrades(self._briefing.link, beside, (reach, FreeCells(free, west, south)))
+
+
+def _tracks(search: PlanSearch, members: list[Member], plan: Plan) -> Work[dict[int, Track]]:
+    """Return the beginning of each member's track, with its farthest neighbour in the tree of links."""
+    tracks = yield from search.tracks(plan, SHOWN)
+    partners: dict[int, int] = {}
+    for link in sorted(search.rehearsal.tree, key=lambda each: abs(members[each.one][1] - members[each.other][1])):
+        partners[link.one] = members[link.other].robot
+        partners[link.other] = members[link.one].robot
+    targets = search.targets(plan)
+    return {
+        member.robot: track_of(tracks[row], partners.get(row, member.robot), targets.get(row))
+        for row, member in enumerate(members)
+    }
