@@ -40,6 +40,7 @@ COMPILED = (
     "motion/deadlock/homotopy.py",
     "motion/deadlock/right_hand_rule.py",
     "motion/deadlock/time_slicing.py",
+    "motion/exploration/rehearsal.py",
     "motion/planning/budget.py",
     "motion/planning/edge_grid.py",
     "motion/planning/kept_corner.py",

@@ -70,10 +70,13 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.coverage import CoverageJudge  # noqa: PLC0415 - scipy takes long to load
 
         judges.append(CoverageJudge(scenario))
-    if expect.explored_share is not None and any(robot.model.scanners for robot in robots):
+    is_exploring = expect.explored_share is not None or scenario.mission.behaviour == "explore"
+    if is_exploring and any(robot.model.scanners for robot in robots):
         from swarm_consensus.evaluation.exploration import ScannedArea  # noqa: PLC0415 - as above
+        from swarm_consensus.evaluation.explorer_account import ExplorerAccount  # noqa: PLC0415 - as above
 
-        judges.append(ScannedArea(scenario, robots))
+        area = ScannedArea(scenario, robots)
+        judges += [area, ExplorerAccount(scenario, robots, area)]
     elif expect.explored_share is not None:
         from swarm_consensus.evaluation.exploration import Exploration  # noqa: PLC0415 - as above
 

@@ -13,6 +13,7 @@ import shapely
 from swarm_consensus.evaluation.judge import Expectation, Judge
 from swarm_consensus.motion.behaviours.common.partition import free_samples
 from swarm_consensus.motion.behaviours.common.search_grid import SIGHT, in_sight
+from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.robot.tracking.following import heading_of
 from swarm_consensus.safety.obstacles import fence_corners
 from swarm_consensus.safety.reasons import Reason
@@ -80,6 +81,11 @@ class ScannedArea(_SeenArea):
     """Accumulates the free area that has been in a working scanner's range, field of view and line of sight.
 
     It does not read the robots' maps. Only permanent walls occlude.
+
+    Attributes
+    ----------
+    last_discovery
+        When each robot last saw floor that none had seen before, s.
     """
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
@@ -91,6 +97,8 @@ class ScannedArea(_SeenArea):
         self._scanners = [robot.model.scanners for robot in robots]
         self._every = max(round(EVERY_S * scenario.control.rate_hz), 1)
         self._most_at: float | None = None  # s
+        self._seen: list[list[Points]] = [[] for _ in robots]  # the samples that each saw first
+        self.last_discovery = [-math.inf] * len(robots)
 
     def look(self, record: TickRecord) -> None:
         if record.tick % self._every:
@@ -100,12 +108,15 @@ class ScannedArea(_SeenArea):
             if status is None or status.reason != Reason.NO_SCAN:
                 x, y, z = record.truth.position[robot].tolist()
                 for scanner in self._scanners[robot]:
-                    self.see(scanner, complex(x, y), z, heading_of(record.truth.orientation[robot]))
+                    seen = self.see(scanner, complex(x, y), z, heading_of(record.truth.orientation[robot]))
+                    if len(seen):
+                        self._seen[robot].append(seen)
+                        self.last_discovery[robot] = record.time
         if self._most_at is None and self.share >= MOST:
             self._most_at = record.time
 
-    def see(self, scanner: ScannerModel, place: complex, altitude: float, heading: float) -> None:
-        """Mark the area that a scanner covers, given the body's position as x + iy, m, and its heading, rad."""
+    def see(self, scanner: ScannerModel, place: complex, altitude: float, heading: float) -> Points:
+        """Mark and return the new samples that a scanner covers, from a body at x + iy, m, with a heading, rad."""
         origin, forward = place + complex(*scanner.position) * cmath.rect(1.0, heading), heading + scanner.heading
         fan, step = Fan(origin, forward, math.tau / RAYS, RAYS), math.tau / RAYS
         if self._walls is not None:
@@ -118,7 +129,18 @@ class ScannedArea(_SeenArea):
         )
         for first, last in scanner.mask:
             seen &= (angles - first) % math.tau > (last - first) % math.tau
+        new = np.asarray(self._unseen[seen], complex)
         self._unseen = self._unseen[~seen]
+        return new
+
+    def shares_by_robot(self) -> list[float]:
+        """Return the fraction of the free area that each robot has seen first."""
+        return [sum(map(len, parts)) / max(self._total, 1) for parts in self._seen]
+
+    def series(self) -> Mapping[str, Array]:
+        owned = [(self._unseen, -1), *((part, robot) for robot, parts in enumerate(self._seen) for part in parts)]
+        rows = [np.column_stack((part.real, part.imag, np.full(len(part), robot))) for part, robot in owned]
+        return {"first_seen": np.concatenate(rows)}
 
     def metrics(self) -> Mapping[str, Any]:
         return {"explored_share": self.share, "explored_95_s": self._most_at}

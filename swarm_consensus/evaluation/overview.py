@@ -33,6 +33,7 @@ _EVENTS = (
     "carried",
     "pedestrian_contacts",
     "law_graph",
+    "first_seen",
 )  # kept whole, even if as long as the run
 
 _Reduce = Callable[[NDArray[Any], int], NDArray[Any]]

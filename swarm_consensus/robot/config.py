@@ -62,6 +62,7 @@ class AgentConfig(SafetyConfig):
     land_after: int = 2**62  # ticks for which a drone is cut off before it lands
     drift: float = 5.0  # m/s, fastest drift of a drone without a position
     walls_block: bool = False  # solid obstacles block the radio, also those that are not in `blocking`
+    walls_show: bool = True  # a scan shows the same walls at every altitude of the robots
     wall_ranges: tuple[float, ...] = ()  # m, radio range through 1, 2, ... walls; links keep clear of any more
     walls: tuple[Prism, ...] = ()  # the solid ones among `obstacles`
     people: PeopleModel | None = None  # None: all obstacles are taken to stand still

@@ -14,9 +14,7 @@ def turning_clearance(config: SafetyConfig) -> float:
     """Return the distance from the setpoint to walls and the fence that the bounding circle needs to creep, m."""
     me, vehicle = config.roster[config.index], config.vehicle
     full: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
-    if not vehicle.on_axle:
-        return full
-    creeping: float = me.radius + vehicle.creep_reach + vehicle.uncertainty + CLEARANCE
+    creeping: float = me.radius + vehicle.creep_reach + vehicle.uncertainty + CLEARANCE if vehicle.on_axle else full
     if config.senses_walls:
         return max(creeping, sight_room(config.roster, me) + vehicle.uncertainty)
     if not config.blocking:

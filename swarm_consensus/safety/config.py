@@ -73,7 +73,7 @@ def relief_for(reach: float, creep_reach: float) -> float:
 
 
 def sight_room(roster: tuple[Peer, ...], peer: Peer) -> float:
-    """Return the true distance that a rover's setpoint keeps from walls if it `senses_walls`, m.
+    """Return the true distance that a robot's setpoint keeps from walls if it `senses_walls`, m.
 
     It exceeds the margin of every line of sight, so that a wall touches no link at an end.
     """
@@ -110,6 +110,7 @@ class SafetyConfig:
     altitude: tuple[float, float]
     blocking: tuple[Prism, ...]
     walls_block: bool
+    walls_show: bool
     wall_ranges: tuple[float, ...]
     walls: tuple[Prism, ...]
     people: PeopleModel | None
@@ -150,9 +151,9 @@ class SafetyConfig:
 
     @property
     def senses_walls(self) -> bool:
-        """Whether links keep line of sight past unmapped walls, for which all robots must be rovers with scanners."""
+        """Whether links keep line of sight past unmapped walls, for which all robots need scanners."""
         has_links = len(self.roster) > 1 and self.redundancy > 0
-        return self.walls_block and has_links and all(peer.sees and not peer.flies for peer in self.roster)
+        return self.walls_block and has_links and self.walls_show and all(peer.sees for peer in self.roster)
 
     @property
     def period(self) -> float:

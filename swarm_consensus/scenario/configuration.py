@@ -26,6 +26,7 @@ from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import (
     PlacedRobot,
     blocking,
+    hidden_wall_cause,
     prisms,
     solids,
     start_links,
@@ -94,6 +95,7 @@ def agent_configs(
             trust=trust,
             blocking=tuple(blocking(scenario, known_only=True)),
             walls_block=scenario.radio.walls == "block",
+            walls_show=not hidden_wall_cause(scenario),
             wall_ranges=wall_ranges(scenario.radio.attenuation),
             walls=walls,
             battery=battery_of(scenario),

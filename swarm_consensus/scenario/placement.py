@@ -19,7 +19,7 @@ from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Robot, Scenario, Sensors
 from swarm_consensus.scenario.ground import band_of
-from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.roster import computer_names, connections_of, is_located, names_of
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.world import is_temporary, roof_of, top_of
@@ -213,7 +213,7 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
         count = np.maximum(*[sight.in_way(at[first], at[second], exactly, margin) for at in (position, reference)])
         ranges = wall_ranges(scenario.radio.attenuation)
         left = np.array([*ranges, 0.0])[np.minimum(count - 1, len(ranges))]
-        if all(kind.scanners and kind.dims == 2 for kind in kinds):  # they take any wall for an unmapped one too
+        if senses_walls(scenario):  # they take any wall for an unmapped one too
             left = np.minimum(left, unmapped_range(ranges)[0])
         seen = (count == 0) | (spare[first, second] >= scenario.radio.range_m - left)
         links[first[~seen], second[~seen]] = links[second[~seen], first[~seen]] = False
@@ -239,6 +239,26 @@ def _prism(corners: list[list[float]], height: float) -> Prism:
 def blocking(scenario: Scenario, *, known_only: bool = False) -> list[Prism]:
     """Return the obstacles that block the radio."""
     return solids(scenario, known_only=known_only) if scenario.radio.walls == "block" else []
+
+
+def senses_walls(scenario: Scenario) -> bool:
+    """Return whether the robots can keep their links among unmapped walls."""
+    return all(model.scanners for model in models_of(scenario)) and not hidden_wall_cause(scenario)
+
+
+def hidden_wall_cause(scenario: Scenario, *, known_only: bool = True) -> str:
+    """Return why the scans of the world's drones may not show the walls that their links cross; '' if they do."""
+    if all(model.dims == 2 for model in models_of(scenario)):
+        return ""
+    if scenario.terrain is not None:
+        return "the world has terrain"
+    if scenario.control.starts == "anywhere":
+        return "control.starts is anywhere"
+    ceiling = scenario.altitude_m[1]
+    for index, each in enumerate(scenario.obstacles):
+        if (each.known or not known_only) and not (each.keep_out or is_temporary(each)) and roof_of(each) < ceiling:
+            return f"obstacles[{index}] ends at {roof_of(each):g} m, below the top of altitude_m, {ceiling:g} m"
+    return ""
 
 
 def link_lengths(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Array:

@@ -1,5 +1,7 @@
 """Links among walls that are not on the map, in whole simulations that are judged by the true walls."""
 
+from types import SimpleNamespace
+
 import math
 from typing import Any
 
@@ -152,5 +154,6 @@ def test_one_unseen_cell_obstructs_a_link_only_where_it_lies(row: int, clear: bo
     agent, tiles, free = judge.agents[0], {}, np.ones((60, 40), bool)  # from (-5, -2) to (1, 2) m
     free[27, row] = False
     mark(tiles, -50, -20, free)
-    sight = link_sight.SensedSight(agent.config, agent.parts.shield.peers, tiles.get)
+    site = SimpleNamespace(own=SimpleNamespace(ever_free=tiles.get), ever_free=tiles.get)
+    sight = link_sight.SensedSight(agent.config, agent.parts.shield.peers, site)
     assert sight.is_clear(2, 0.1) == clear

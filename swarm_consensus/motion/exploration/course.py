@@ -25,7 +25,6 @@ class Course:
     room: float = math.inf  # m that the robot may go towards it for the time being
     is_done: bool = False  # no target is left
     unreachable: str = ""  # as in `PreferredVelocity`
-    queues: bool = False  # it does not try to pass a robot that blocks it
     waits_for: int | None = None  # the robot for whose link this one stands
 
 

@@ -1,8 +1,8 @@
 """Exploration of an unknown site: the behaviour `explore` of a swarm with scanners.
 
 A robot that keeps links follows its team's joint plan (`team_member`). One that keeps none makes its `own_choice`. With
-``control.apart_s``, a team changes between the two in rounds (`parting`). Both find their `targets` in the same way, and
-only propose: the shield keeps the robots apart and connected, whatever they do.
+``control.apart_s``, a team changes between the two in rounds (`parting`). Both find their `targets` in the same way,
+and only propose: the shield keeps the robots apart and connected, whatever they do.
 """
 
 from __future__ import annotations
@@ -94,4 +94,4 @@ class SiteExplorer:
         velocity = attraction(position, briefing.way(position, goal), goal, GAIN, speed)
         is_held = self._watch.idle > HELD_S + STEP / briefing.speed
         left = math.dist(goal, position) if is_held else None
-        return PreferredVelocity(velocity, arrived=False, pushing=True, left=left, note=note, keeps_course=course.queues)
+        return PreferredVelocity(velocity, arrived=False, pushing=True, left=left, note=note)

@@ -24,10 +24,10 @@ TRIES = 40  # changes to the best plan
 TURN = 2.5  # steps that a robot loses by turning round
 _REACHED = 1.0  # m from a target
 _STRAINED = 0.03  # share of a plan's worth that is lost for each grade of the links at its end
-_TURNING = 0.01  # the same for each step of turning
+_TURNING = 0.03  # the same for each step of turning
 _MEETING, _NARROW = 0.01, 4.0  # for each step of an encounter, and how much more in a narrow place
 _SOON = np.exp(-np.arange(HORIZON) / 10.0)  # weight of an encounter in each step
-CHANGE = 0.02
+CHANGE = 0.01
 _MOST_NODES = math.ceil(1.5 * HORIZON * STRIDE / (SQUARE * CELL))  # of a route
 _RATING_COST = 15_000  # in the units of `frontiers`, without that of the links
 _ROUTE_COST = 8_000
@@ -157,7 +157,9 @@ class PlanSearch:
     def _encounters(self, plan: Plan, track: Nodes) -> float:
         """Return the steps in which robots of different queues are in each other's way, weighted by time and place."""
         places, narrowness = self._roadmap.places[track], self._roadmap.narrowness[track]
-        kinds = np.array([-1 - member if job.destination is None else job.destination for member, job in enumerate(plan)])
+        kinds = np.array(
+            [-1 - member if job.destination is None else job.destination for member, job in enumerate(plan)]
+        )
         apart = np.abs(places[:, None] - places)
         meets = (apart[..., 1:] < np.minimum(self._gap, apart[..., :-1])) & (kinds[:, None] != kinds)[..., None]
         return float((meets.sum(axis=1) * (1.0 + _NARROW * narrowness[:, 1:]) * _SOON).sum())
@@ -180,11 +182,6 @@ class PlanSearch:
             routes.append((yield from self._route(member, job))[0])
         progress = np.array(self.rehearsal.run(routes, self._queues(plan), steps)[0]).T
         return [np.array(route)[done] for route, done in zip(routes, progress, strict=True)]
-
-    def targets(self, plan: Plan) -> dict[int, complex]:
-        """Return the destination of each member that is the first of its queue."""
-        jobs = [(queue[0], plan[queue[0]].destination) for queue in self._queues(plan)]
-        return {member: self._destinations[each].place for member, each in jobs if each is not None}
 
     def remaining(self, destination: int) -> list[float]:
         """Return the cost of each member's way to a destination, m."""

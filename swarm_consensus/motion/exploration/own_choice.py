@@ -1,10 +1,9 @@
 """How a robot that keeps no links chooses its target: it is alone, in a territory, or free to leave radio range.
 
-It takes the target of the lowest cost: the way there, the turn that this needs, and penalties for a small region and
-for earlier failures. Teammates add two penalties. One is for each teammate that is nearer to the target (MinPos: Bautin,
-Simonin and Charpillet, 2012), and one for being near a teammate's target. Robots pass on what they know of all targets,
-and an absent teammate is taken to be at its last one. No frontier is closed to any robot, so one whose teammates have
-failed explores the whole site. Points are complex numbers, x + iy, m.
+It takes the target of the lowest cost: the way there, the turn that this needs, and the target's penalty. Teammates add
+two penalties: one for each teammate that is nearer to the target, and one for being near a teammate's target. Robots
+pass on what they know of all targets, and an absent teammate is taken to be at its last one. No frontier is closed to
+any robot, so one whose teammates have failed explores the whole site. Points are complex numbers, x + iy, m.
 """
 
 from __future__ import annotations
@@ -159,7 +158,9 @@ class OwnChoice:
     def _teammates(self, found: Targets, lengths: Array) -> Work[Array]:
         """Return the penalties for teammates that are nearer to each target, and for their own targets, m."""
         now, own, roadmap = self._now, self._briefing.index, found.roadmap
-        places = dict(zip(now.others[now.age < PRESENT_S].tolist(), places_of(now)[1][now.age < PRESENT_S], strict=True))
+        places = dict(
+            zip(now.others[now.age < PRESENT_S].tolist(), places_of(now)[1][now.age < PRESENT_S], strict=True)
+        )
         penalties = np.zeros(len(lengths))
         for robot, claim in list(self._claims.items()):
             if robot == own:

@@ -11,14 +11,16 @@ from typing import Final
 
 from swarm_consensus.safety.sight.wall_count import CELL_RADIUS, Band, FreeCells, LinkReach
 
-CAP = 12.0
 GOOD: Final = 0  # a link that has the planner's margin
 TIGHT: Final = 1  # one that the shield would just allow
 BROKEN: Final = 2
-_SPARE_LENGTH: Final = [1.0, 0.5]  # m by which a good and a tight link are shorter than the shield's limit
+_SPARE_LENGTH: Final = (1.0, 0.5)  # m by which a good and a tight link are shorter than the shield's limit
 _SPARE_SHARE: Final = (0.2, 0.1)  # the same as a share of the longest link, if that is less
-_SPARE_THROUGH: Final = [0.3, 0.15]  # m by which their bands are wider than the shield's margin, if they may cross walls
-_SPARE_IN_SIGHT: Final = [0.15, 0.0]  # and if they may not
+_SPARE_THROUGH: Final = (
+    0.3,
+    0.15,
+)  # m by which their bands are wider than the shield's margin, if they may cross walls
+_SPARE_IN_SIGHT: Final = (0.15, 0.0)  # and if they may not
 _ENDS: Final = -0.15  # m by which a band extends beyond the robots; walls keep farther from them
 _GRID: Final = 5.0  # 1/m; links whose ends round to the same points share their grade
 _COLUMN_COST: Final = 20  # of a column of cells, in the units of `frontiers`
@@ -35,12 +37,15 @@ class LinkGrades:
         self._longest = longest
         self._walls = walls
         self._spare = [min(_SPARE_LENGTH[grade], _SPARE_SHARE[grade] * longest) for grade in (GOOD, TIGHT)]
+        self._limits = [longest - spare for spare in self._spare]  # m
         self._short = longest - self._spare[GOOD]  # m, up to which every link is good
         self._half_widths = [0.0, 0.0]  # m
         if walls is not None:
             reach = walls[0]
             self._short = min(self._short, max(beside, self._short - reach.ranges[0] + reach.unseen))
             spare = _SPARE_THROUGH if len(reach.ranges) > 1 else _SPARE_IN_SIGHT
+            if reach.unseen:  # a team that relies on a longer line of sight is held at the first corner
+                self._limits[GOOD] -= reach.ranges[0] - reach.ranges[1]
             self._half_widths = [reach.margin + CELL_RADIUS + spare[grade] for grade in (GOOD, TIGHT)]
         self._known: dict[tuple[int, int, int, int, int], bool] = {}
         self.cost = 0  # of all calls so far
@@ -51,8 +56,8 @@ class LinkGrades:
         length = abs(other - one)
         if length <= self._short:
             return GOOD
-        for grade in range(int(length > CAP), min(worst, TIGHT) + 1):
-            if length <= self._longest - self._spare[grade] and self._passes_walls(one, other, length, grade):
+        for grade in range(min(worst, TIGHT) + 1):
+            if length <= self._limits[grade] and self._passes_walls(one, other, length, grade):
                 return grade
         return BROKEN
 
@@ -137,7 +142,7 @@ class Rehearsal:
             taken: list[complex] = []
             for robot in queue:
                 step = wanted[robot]
-                if any([abs(step - each) < min(self._gap, abs(at[robot] - each)) for each in taken]):
+                if any(abs(step - each) < min(self._gap, abs(at[robot] - each)) for each in taken):
                     taken.append(at[robot])
                 else:
                     taken.append(step)

@@ -1,7 +1,7 @@
 """A coarse graph of the space that a robot fits into, on which many paths can be compared in little time.
 
 Each square of `SQUARE` by `SQUARE` cells that the robot fits into has one node, at its cell farthest from walls. A
-*cost* is a path length, m, in which the way along walls, through unknown space and past lost robots counts more.
+*cost* is a path length, m, in which the way along walls and through unknown space counts more.
 Points are complex numbers, x + iy, m.
 """
 
@@ -11,21 +11,19 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 import numpy as np
-import shapely
 from numpy.typing import NDArray
 from scipy.sparse import coo_array
 from scipy.sparse.csgraph import dijkstra
 
 from swarm_consensus.motion.mapping.frontiers import Mask, clear_of_walls
 from swarm_consensus.motion.mapping.tiles import CELL, UNKNOWN, Cells, Points
-from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import Work
 
 SQUARE = 4  # cells; too few for a square to have passable cells on both sides of a wall
 _ROOMS = (0.15, 0.3, 0.5)  # m beyond the clearance
 _NEAR_WALLS = np.array((1.8, 1.4, 1.15, 1.0))  # cost per m, by the number of those distances that a node keeps
-_UNKNOWN, _LOST = 2.0, 20.0  # factors on the cost in unknown space, and at a lost robot
+_UNKNOWN = 2.0  # factor on the cost in unknown space
 _CENTRAL = np.array((0, 1, 1, 0, 1, 2, 2, 1, 1, 2, 2, 1, 0, 1, 1, 0), np.uint8)  # breaks ties within a square
 
 Nodes = NDArray[np.intp]
@@ -52,6 +50,8 @@ class Roadmap:
     ----------
     places
         The position of each node.
+    narrowness
+        1 for a node that is near a wall, as in a door, and else 0.
     """
 
     def __init__(self, cells: Cells, passable: Mask, corner: complex) -> None:
@@ -60,7 +60,7 @@ class Roadmap:
         self._passable = np.pad(passable, rest)
         self._corner = corner
 
-    def build(self, clearance: float, lost: Sequence[Prism]) -> Work[None]:
+    def build(self, clearance: float) -> Work[None]:
         """Place the nodes, and join those between whose squares the robot can pass. `clearance` is in m."""
         room = self._passable.astype(np.uint8)
         for distance in _ROOMS:
@@ -75,9 +75,6 @@ class Roadmap:
         self.places: Points = self._corner + CELL * (i + 0.5 + 1j * (j + 0.5))
         self.narrowness: Array = (room[i, j] <= len(_ROOMS)).astype(float)
         weights = _NEAR_WALLS[room[i, j] - 1] * np.where(self._cells[i, j] == UNKNOWN, _UNKNOWN, 1.0)
-        for prism in lost:
-            berth = shapely.Polygon(prism.polygon).buffer(clearance)
-            weights[shapely.contains_xy(berth, self.places.real, self.places.imag)] *= _LOST
         yield 2 * room.size
         first, second = self._edges()
         costs = np.abs(self.places[first] - self.places[second]) * 0.5 * (weights[first] + weights[second])

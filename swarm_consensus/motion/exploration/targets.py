@@ -13,8 +13,9 @@ from swarm_consensus.motion.behaviours.common.search_grid import unexplored_at
 from swarm_consensus.motion.exploration.roadmap import Field, Nodes, Roadmap
 from swarm_consensus.motion.mapping.frontiers import Frontiers, Mask
 from swarm_consensus.motion.mapping.site_map import SiteMap
-from swarm_consensus.motion.mapping.static_layer import StaticLayer
+from swarm_consensus.motion.mapping.static_layer import EVERYWHERE, StaticLayer
 from swarm_consensus.motion.mapping.tiles import CELL, UNKNOWN, Points
+from swarm_consensus.safety.obstacles import Prism
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import Work
 
@@ -28,7 +29,6 @@ FAILED = 8.0  # m, penalty for each failure to reach a target
 AROUND = 2.0  # m, radius to which a failure applies
 TRIES = 3  # failures after which a target counts as unreachable
 RETRY_S = 60.0  # s without targets after which the unreachable ones are tried again; it doubles each time
-BEHIND = 2.5  # m from a target, within which the frontier that replaces it lies
 _SEEN = 6  # cells on each side of a target, of which
 _LEFT = 0.1  # at most this share is unknown once it has been seen
 
@@ -64,6 +64,7 @@ class TargetSearch:
         self.skips_nooks = False
         self.unreachable = ""
         self.failures: Points = np.zeros(0, complex)
+        self._around_lost: tuple[tuple[Prism, ...], StaticLayer] | None = None  # cache for `_closed`
         self._idle_since = math.inf  # s
         self._retry = RETRY_S
 
@@ -73,6 +74,7 @@ class TargetSearch:
     def follow_borders(self, borders: StaticLayer | None) -> None:
         """Search within other borders, and forget what could not be reached within the old ones."""
         self.borders = borders
+        self._around_lost = None
         self.failures = self.failures[:0]
         self.unreachable = ""
 
@@ -81,14 +83,6 @@ class TargetSearch:
         i, j = math.floor(place.real / CELL), math.floor(place.imag / CELL)
         cells = self._site.window(i - _SEEN, j - _SEEN, 2 * _SEEN + 1, 2 * _SEEN + 1)
         return bool(cells[_SEEN, _SEEN] != UNKNOWN and np.count_nonzero(cells == UNKNOWN) <= _LEFT * cells.size)
-
-    def is_dead_end(self, place: complex) -> Work[bool]:
-        """Return whether a target has been seen, and no other has appeared behind it."""
-        if not self.is_seen(place):
-            return False
-        found = Frontiers(self._site, place, 2.0 * BEHIND, self.borders)
-        yield from found.search()
-        return not ((found.costs < BEHIND) & (found.areas > 0.5 * WORTH)).any()
 
     def find(self, situation: Situation, spread: float = 0.0) -> Work[Targets | None]:
         """Search ever farther until there is a target. Teammates are within `spread`, m. None: there is no roadmap.
@@ -100,7 +94,7 @@ class TargetSearch:
         here, others = places_of(situation)
         radius, slack, unreachable = LOCAL + spread, 0.0, None
         while True:
-            found = Frontiers(self._site, here, radius, self.borders)
+            found = Frontiers(self._site, here, radius, self._closed(situation.dead))
             yield from found.search(slack)
             failures = (np.abs(found.places[:, None] - self.failures) <= AROUND).sum(axis=1)
             wanted = self._wanted(found, situation) & (failures < TRIES)
@@ -108,13 +102,17 @@ class TargetSearch:
                 break
             radius *= 2.0
             if found.is_whole:
-                unreachable = yield from found.unexplored(others, situation.separation)
+                whole = found
+                if situation.dead:  # they may hide the whole frontier
+                    whole = Frontiers(self._site, here, radius, self.borders)
+                    yield from whole.search()
+                unreachable = yield from whole.unexplored(others, situation.separation)
                 slack = CELL
                 if unreachable is None:
                     break
         self._note_result(bool(wanted.any()), unreachable)
         roadmap = Roadmap(*found.within(ROADMAP))
-        yield from roadmap.build(self._site.clearance, situation.dead)
+        yield from roadmap.build(self._site.clearance)
         if not len(roadmap.places):
             return None
         from_here = yield from roadmap.field(roadmap.nearest(np.array([here])))
@@ -128,6 +126,15 @@ class TargetSearch:
             nodes[best] = np.where(np.isfinite(from_here.costs), remaining, math.inf).argmin()
             near[best] = True
         return Targets(roadmap, from_here, found.places[near], nodes[near], penalties[near])
+
+    def _closed(self, lost: tuple[Prism, ...]) -> StaticLayer | None:
+        """Return what the borders and the lost robots close."""
+        if not lost:
+            return self.borders
+        if self._around_lost is None or self._around_lost[0] is not lost:
+            inside = EVERYWHERE if self.borders is None else self.borders.area
+            self._around_lost = lost, StaticLayer([each.polygon for each in lost], inside)
+        return self._around_lost[1]
 
     def _wanted(self, found: Frontiers, situation: Situation) -> Mask:
         others = places_of(situation)[1]

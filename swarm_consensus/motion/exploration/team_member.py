@@ -6,7 +6,6 @@ with its index, and gives up when it hears a lower one. A plan only proposes, so
 
 from __future__ import annotations
 
-import dataclasses
 import math
 
 import msgspec
@@ -27,9 +26,6 @@ from swarm_consensus.utilities.work import Work
 PLAN_S = 1.0  # s between two plans, if they take no longer
 NOTE_S = 0.4  # s between two notes with the same plan
 SILENCE_S, TURN_S = 2.0, 0.5  # s after which the second robot takes over, and by which each further one is later
-LOOK_S = 0.3
-DEAD = 1.0
-QUEUES = True
 EARLY = 1.5  # steps by which a robot may be ahead of its track's times
 _THERE = 0.25  # m
 
@@ -42,9 +38,6 @@ class TeamMember:
         self._search = search
         self._planner = TeamPlanner(briefing, site, search)
         self._planning = RepeatedWork(self._plan, PLAN_S, briefing.period)
-        self._looking = RepeatedWork(self._look, LOOK_S, briefing.period)
-        self._target: complex | None = None  # of its track
-        self._dead_end: complex | None = None  # a target behind which this robot's map has no frontier
         self._note_ticks = max(1, round(NOTE_S / briefing.period))
         self._step_ticks = STRIDE / max(briefing.speeds or (briefing.speed,)) / briefing.period
         self._note: PlanNote | None = None
@@ -114,31 +107,8 @@ class TeamMember:
             return Course(is_done=True, unreachable=note.unreachable)
         if track is None:
             return self._accompanying(situation, note)
-        self._target = None if track.target is None or note.is_done else 0.1 * complex(*track.target)
-        self._looking.advance(situation.tick)
-        if self._target is not None and self._dead_end is not None and abs(self._target - self._dead_end) < DEAD:
-            return self._accompanying(situation, note)
-        here, others = places_of(situation)
-        course = along(track.points(), here, (situation.tick - note.tick) / self._step_ticks + EARLY)
-        if course.room < _THERE:
-            return Course(waits_for=track.partner)
-        return dataclasses.replace(course, queues=QUEUES and self._is_behind(situation, note, course.goal - here))
-
-    def _is_behind(self, situation: Situation, note: PlanNote, way: complex) -> bool:
-        """Return whether all adjacent robots that are ahead go the same way."""
-        here, others = places_of(situation)
-        is_ahead = (situation.distance < situation.separation + BESIDE) & (((others - here) * way.conjugate()).real > 0)
-        for robot, place in zip(situation.others[is_ahead].tolist(), others[is_ahead].tolist(), strict=True):
-            track = note.tracks.get(robot)
-            if track is None or ((track.points()[-1] - place) * way.conjugate()).real < 0.5 * abs(way):
-                return False
-        return bool(is_ahead.any())
-
-    def _look(self) -> Work[None]:
-        """Test whether the target is a dead end, which the planner learns only with this robot's tiles."""
-        target = self._target
-        is_dead = target is not None and (yield from self._search.is_dead_end(target))
-        self._dead_end = target if is_dead else None
+        course = along(track.points(), places_of(situation)[0], (situation.tick - note.tick) / self._step_ticks + EARLY)
+        return course if course.room > _THERE else Course(waits_for=track.partner)
 
     def _accompanying(self, situation: Situation, note: PlanNote) -> Course:
         """Return the course of a robot without a track: to the nearest robot that has one."""

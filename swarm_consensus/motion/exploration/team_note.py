@@ -24,7 +24,6 @@ class Track(msgspec.Struct, array_like=True, frozen=True):
     y: _Decimetres
     steps: Annotated[bytes, Meta(max_length=2 * SHOWN)]  # dm east and north in turn, as signed bytes
     partner: Index
-    target: tuple[_Decimetres, _Decimetres] | None  # that the robot is the first to go to
 
     def points(self) -> Points:
         steps = np.frombuffer(self.steps[: len(self.steps) // 2 * 2], np.int8).astype(float).view(complex)
@@ -40,8 +39,7 @@ class PlanNote(msgspec.Struct, tag="plan", array_like=True, frozen=True):
     unreachable: Annotated[str, Meta(max_length=60)]
 
 
-def track_of(points: Points, partner: int, target: complex | None) -> Track:
+def track_of(points: Points, partner: int) -> Track:
     rounded = np.rint(10.0 * points).astype(complex)
     steps = np.trim_zeros(np.diff(rounded), "b").view(float).clip(-127, 127).astype(np.int8)
-    place = None if target is None else (round(10.0 * target.real), round(10.0 * target.imag))
-    return Track(int(rounded[0].real), int(rounded[0].imag), steps.tobytes(), partner, place)
+    return Track(int(rounded[0].real), int(rounded[0].imag), steps.tobytes(), partner)

@@ -31,7 +31,6 @@ APART = 3.0  # m between two of them, at least
 PENALTY = 8.0  # m of a target's penalty that leave 1 / e of its worth
 FRUITLESS_S = 30.0  # s without a seen target, beyond twice the travel to the nearest, after which a convoy forms
 CLOSING_S = 8.0  # s for which a team closes up
-GAP = 0.3
 BESIDE = 0.8  # m beyond the separation, within which two robots are adjacent
 # Where links through walls are short, a robot that stays behind must be fetched later. Near work and a close team are
 # then worth more.
@@ -125,7 +124,9 @@ class TeamPlanner:
         destinations = yield from self._destinations(found, 1 if is_convoy else DESTINATIONS)
         grades = yield from self._grades(found.roadmap)
         members = self._members()
-        search = PlanSearch(found.roadmap, members, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest + GAP)
+        search = PlanSearch(
+            found.roadmap, members, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest
+        )
         if is_convoy:
             plan = search.convoy(0)
             self._watch_convoy(destinations[0].place, sum(search.remaining(0)))
@@ -139,7 +140,7 @@ class TeamPlanner:
             for member, job in zip(members, plan, strict=True)
         }
         moved = [each._replace(place=self._places().get(each.robot, each.place)) for each in members]
-        search = PlanSearch(found.roadmap, moved, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest + GAP)
+        search = PlanSearch(found.roadmap, moved, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest)
         return (yield from _tracks(search, moved, plan))
 
     def _watch_convoy(self, target: complex, remaining: float) -> None:
@@ -155,7 +156,7 @@ class TeamPlanner:
         from_team = yield from roadmap.field(np.unique(roadmap.nearest(scouts)))
         costs = np.minimum(from_team.costs, found.from_here.costs)[found.nodes] + found.penalties
         if self.formation is Formation.CONVOY and self._convoy_to is not None:
-            costs -= 1e3 * (np.abs(found.places - self._convoy_to) < STEP)
+            costs -= 1e3 * (np.abs(found.places - self._convoy_to) < 0.5 * AROUND)
         destinations: list[Destination] = []
         while len(destinations) < most and math.isfinite(costs.min()):
             best = int(costs.argmin())
@@ -220,7 +221,7 @@ class TeamPlanner:
         return members
 
     def _grades(self, roadmap: Roadmap) -> Work[LinkGrades]:
-        reach, beside = self._site.links, self._now.widest + GAP + BESIDE
+        reach, beside = self._site.links, self._now.widest + BESIDE
         if reach is None:
             return LinkGrades(self._briefing.link, beside, None)
         x, y = roadmap.places.real / CELL, roadmap.places.imag / CELL
@@ -237,8 +238,4 @@ def _tracks(search: PlanSearch, members: list[Member], plan: Plan) -> Work[dict[
     for link in sorted(search.rehearsal.tree, key=lambda each: abs(members[each.one][1] - members[each.other][1])):
         partners[link.one] = members[link.other].robot
         partners[link.other] = members[link.one].robot
-    targets = search.targets(plan)
-    return {
-        member.robot: track_of(tracks[row], partners.get(row, member.robot), targets.get(row))
-        for row, member in enumerate(members)
-    }
+    return {member.robot: track_of(tracks[row], partners.get(row, member.robot)) for row, member in enumerate(members)}

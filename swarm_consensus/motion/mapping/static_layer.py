@@ -25,6 +25,7 @@ class StaticLayer:
         inside = fence if isinstance(fence, shapely.Geometry) else shapely.Polygon(fence) if len(fence) else EVERYWHERE
         solid = shapely.union_all([shapely.Polygon(wall) for wall in walls])
         area = inside.difference(solid)
+        self.area: shapely.Geometry = area  # that is open
         self._boundary = area.boundary
         self._open, self._near = area.buffer(-0.499 * CELL, join_style="mitre"), solid.buffer(_EXPLAINS, quad_segs=2)
         shapely.prepare([self._open, self._near])

@@ -184,7 +184,8 @@ class PathPlanner:
         """
         revisits = len(self._task.points) > 0  # it would pass a lost robot in every lap
         keeps_wide = self._dims == 3 and self._config.vehicle.trails  # one region is enough to trap it
-        return 0 if revisits or keeps_wide else 1
+        is_indoors = self._task.behaviour == "explore" and self.map is not None  # one may close a door
+        return 0 if revisits or keeps_wide or is_indoors else 1
 
     # What the map contains
 

@@ -10,7 +10,7 @@ from mypy_extensions import mypyc_attr
 
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.robot.messages import Odometry, VelocityCommand
-from swarm_consensus.safety.vehicle import LEASH, RESERVE, VehicleModel
+from swarm_consensus.safety.vehicle import CALM, LEASH, RESERVE, VehicleModel
 from swarm_consensus.safety.wall_margin import WallMargin
 from swarm_consensus.utilities.arrays import Array, Vector, spatial
 
@@ -24,6 +24,8 @@ _TOLERATED: Final = 0.9
 _PURSUIT: Final = 2.0  # least distance over which a lateral error is corrected, in tracking error bounds
 _ASIDE: Final = 0.25  # lateral speed of the setpoint, as a share of the tracking error bound times the heading gain
 _ASIDE_SENSING: Final = 0.5  # the same with a scanner, whose paths bend more often; it stays below `LEASH`
+_BRISK: Final = 2.0  # factor on the heading gain of a vehicle with a scanner that has no inertia, for the same reason
+_CALM: Final[float] = CALM
 _SWING: Final = 0.7  # share of the yaw rate with which the stopping point is expected to swing
 _COAST_S: Final = 0.16  # s; the built-in multirotor stops 0.16 m after its setpoint from 1 m/s, in PyBullet and MuJoCo
 _AGILITY: Final = 5.0  # m/s^2, its acceleration in any direction
@@ -42,12 +44,17 @@ class DifferentialDrive:
 
     def __init__(self, model: VehicleModel) -> None:
         self._gain: float = model.gain
+        self._fastest_gain: float = _BRISK * model.gain if model.scanners and not model.trails else model.gain
         self._aside: float = _ASIDE_SENSING if model.scanners else _ASIDE
         self._yaw_rate: float = model.yaw_rate
         self._lag: float = model.lag
         self._braking: float = model.braking
         self._rolls_on: bool = model.stopping(model.speed) > model.reach
         self._yaw_braking: float = model.braking / model.radius  # rad/s^2, if the rim brakes as the vehicle does
+
+    def _heading_gain(self, delay: float) -> float:
+        """Return the gain of the heading error, 1/s, for a command that lasts for `delay`, s."""
+        return min(self._fastest_gain, max(self._gain, _CALM / max(delay, 1e-3)))
 
     def admitted(
         self, gap: float, velocity: float, bound: float, period: float, reverses: bool = False, driving: float = 0.0
@@ -61,7 +68,7 @@ class DifferentialDrive:
         """
         closing = max(-gap if velocity > 0.0 else gap, 0.0)
         swing = _SWING * self._yaw_rate * (self._lag + 0.5 * driving / self._braking) * driving
-        most = max(self._aside * bound * self._gain, swing) + closing / period
+        most = max(self._aside * bound * self._heading_gain(period), swing) + closing / period
         if reverses:
             beside = gap if velocity > 0.0 else -gap
             most = min(most, max(_LEASH * bound - beside, 0.0) / period)
@@ -104,7 +111,7 @@ class DifferentialDrive:
         else:
             return 0.0
         size = abs(angle)
-        rate = min(min(self._gain, 2.0 / max(ahead, 1e-3)) * size, self._yaw_rate)
+        rate = min(min(self._heading_gain(ahead), 2.0 / max(ahead, 1e-3)) * size, self._yaw_rate)
         if rate * rate > self._yaw_braking * size:  # half of the braking suffices to stop at the heading
             rate = math.sqrt(self._yaw_braking * size)
         return math.copysign(rate, angle)

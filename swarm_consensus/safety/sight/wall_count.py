@@ -3,7 +3,9 @@
 Every cell that no scan has shown to be free may contain a wall. The cells of that kind in a band around the link form
 *stretches*, with free space between them. A stretch counts as one wall if it is as thin as a wall that has been seen
 from both sides. Any other counts as unseen space does: two walls, and one more per `WALL_SPACING`. Neighbouring
-stretches are joined where that gives fewer. docs/specification/connectivity.md has the assumptions and the proof.
+stretches are joined where that gives fewer.
+
+docs/specification/connectivity.md has the assumptions and the proof.
 """
 
 from __future__ import annotations
@@ -113,7 +115,10 @@ class _Stretches:
             least = too_many
             for first in range(last):
                 if fewest[first] + 1 < least:
-                    least = min(least, fewest[first] + self._walls_in(borders[first], borders[last], band, margin))
+                    walls = self._walls_in(borders[first], borders[last], band, margin)
+                    if walls > 1:  # only the parts of one wall, such as both sides of a door, count less than one each
+                        walls = max(walls, last - first)
+                    least = min(least, fewest[first] + walls)
             fewest.append(least)
         return fewest[-1]
 

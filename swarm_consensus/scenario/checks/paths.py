@@ -19,7 +19,7 @@ from swarm_consensus.scenario import Obstacle, Robot, Scenario, Sensors
 from swarm_consensus.scenario.configuration import peer_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
-from swarm_consensus.scenario.placement import PlacedRobot, prisms, solids, start_gap
+from swarm_consensus.scenario.placement import PlacedRobot, hidden_wall_cause, prisms, solids, start_gap
 from swarm_consensus.scenario.roster import is_located, names_of
 from swarm_consensus.scenario.world import top_of
 
@@ -37,6 +37,7 @@ class SiteConfig(SafetyConfig):
         self.obstacles, self.walls = tuple(prisms(scenario)), tuple(solids(scenario, known_only=True))
         self.fence = fence_corners(scenario.bounds_m)
         self.walls_block = scenario.radio.walls == "block"
+        self.walls_show = not hidden_wall_cause(scenario)
         self.blocking = self.walls if self.walls_block else ()
 
 

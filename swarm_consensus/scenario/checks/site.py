@@ -14,6 +14,7 @@ from swarm_consensus.scenario.extensions import CheckRow, row_findings
 from swarm_consensus.scenario.ground import highest_reach, terrain_of
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import sure
+from swarm_consensus.scenario.placement import hidden_wall_cause
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.world import is_temporary
 
@@ -169,13 +170,18 @@ def _sight_problems(scenario: Scenario) -> Iterator[str]:
         return
     walls = [index for index, each in enumerate(scenario.obstacles) if not (each.known or is_temporary(each))]
     models = {entry.name or entry.group: model_of(scenario, entry.vehicle) for entry in scenario.robots}
-    unfit = [name for name, model in models.items() if model.dims == 3 or not model.scanners]
-    if walls and unfit:
-        without = "" if scenario.radio.wall_loss_db is None else " (without radio.wall_loss_db, which implies block)"
+    blind = [name for name, model in models.items() if not model.scanners]
+    without = "" if scenario.radio.wall_loss_db is None else " (without radio.wall_loss_db, which implies block)"
+    other_repairs = f"or set known to true, radio.walls to pass{without} or control.redundancy to 0"
+    if walls and blind:
         yield (
-            f"obstacles[{walls[0]}].known is false and radio.walls is block, but '{unfit[0]}' is not a rover with a "
-            "scanner, so its links cannot be kept clear of that obstacle; use such a rover, or set known to true, "
-            f"radio.walls to pass{without} or control.redundancy to 0"
+            f"obstacles[{walls[0]}].known is false and radio.walls is block, but '{blind[0]}' has no scanner, so its "
+            f"links cannot be kept clear of that obstacle; give it one, {other_repairs}"
+        )
+    elif walls and (cause := hidden_wall_cause(scenario, known_only=False)):
+        yield (
+            f"obstacles[{walls[0]}].known is false and radio.walls is block, but a drone's scans may not show the "
+            f"walls that its links cross, because {cause}; change that, {other_repairs}"
         )
 
 

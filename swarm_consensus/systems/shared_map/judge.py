@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 from swarm_consensus.evaluation.column import Column
 from swarm_consensus.evaluation.discovered import final_map
 from swarm_consensus.evaluation.drawing import Plot
+from swarm_consensus.evaluation.explorer_account import who_saw_what
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.evaluation.plots import BLUE, GREY, Series
 from swarm_consensus.motion.mapping.grid import Grid
@@ -43,6 +44,8 @@ def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
     grid = final_map(series, 1_000_000) if "map_tiles" in series else None
     if grid is not None:
         yield "The shared map at the end, as in map.yaml", partial(_draw, scenario, grid)
+    if "first_seen" in series and len(series["names"]) > 1:
+        yield "Who saw what first", partial(who_saw_what, scenario, series)
 
 
 def _draw(scenario: Scenario, grid: Grid, axes: Axes) -> None:

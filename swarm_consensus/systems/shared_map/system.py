@@ -44,6 +44,16 @@ class SharedMapSystem(System):
 
         return "Discovered map", [*pictures(scenario, series)]
 
+    def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
+        from swarm_consensus.evaluation.explorer_account import explorer_sheets
+
+        return explorer_sheets(metrics)
+
+    def forecasts(self, scenario: Scenario) -> Iterable[str]:
+        from swarm_consensus.systems.shared_map.forecast import exploration_gain
+
+        return exploration_gain(scenario)
+
     def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
         from swarm_consensus.systems.shared_map.status import read
 

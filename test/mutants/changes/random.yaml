@@ -52,9 +52,9 @@ random 1.07:
 random 1.08:
   file: safety/sight/cells.py
   old: |2
-        return cells[(along >= first - link.step) & (along <= max(length, tail.real) + link.rho - last)]
+        return first - moved, max(length, tail.real) + link.rho - last
   new: |2
-        return cells[(along >= first - link.step) & (along <= (max(length, tail.real) + link.rho + last))]
+        return first - moved, (max(length, tail.real) + link.rho + last)
   origin: drawn with seed 1
 random 1.09:
   file: safety/walls.py

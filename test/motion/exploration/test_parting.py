@@ -18,10 +18,10 @@ from situations import brief, seen
 from swarm_consensus import Simulation
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Task
-from swarm_consensus.motion.behaviours.common import mapping_team, parting
-from swarm_consensus.motion.behaviours.common.parting import RoundNote
 from swarm_consensus.motion.behaviours.explore import explore
 from swarm_consensus.motion.excursion import Excursion, ExcursionPhase
+from swarm_consensus.motion.exploration import parting, targets, team_member
+from swarm_consensus.motion.exploration.parting import RoundNote
 from swarm_consensus.motion.mapping import shares as dividing
 from swarm_consensus.motion.mapping.merge import SharedLayers
 from swarm_consensus.motion.mapping.shares import Shares
@@ -109,7 +109,7 @@ def test_one_note_gives_a_teammate_its_share_and_the_same_deadline() -> None:
 
 def test_the_division_is_spread_over_ticks(monkeypatch: pytest.MonkeyPatch) -> None:
     costs, flood = [], dividing.flood
-    monkeypatch.setattr(mapping_team, "BUDGET", 50_000)
+    monkeypatch.setattr(targets, "BUDGET", 50_000)
     monkeypatch.setattr(dividing, "flood", lambda *given: (costs.append(each) or each for each in flood(*given)))
     (law, excursion), spent = scout(mapped()), []
     for tick in range(70):
@@ -117,7 +117,7 @@ def test_the_division_is_spread_over_ticks(monkeypatch: pytest.MonkeyPatch) -> N
         spent.append(sum(costs[:-1]))
         costs.clear()
     assert excursion.plan is not None
-    assert max(spent) < 2 * mapping_team.BUDGET < sum(spent) / 4
+    assert max(spent) < 2 * targets.BUDGET < sum(spent) / 4
 
 
 @pytest.mark.parametrize(("walls", "fence"), [((ROOM,), HALL), ((), 0.55 * HALL)], ids=["one door", "corners"])
@@ -189,11 +189,12 @@ def test_the_team_waits_for_a_robot_until_it_is_late_and_does_not_call_its_front
     law, excursion = scout(mapped(ROOM), 1)
     excursion.closed, excursion.away = shapely.box(2.0, -1.0, 3.0, 1.0), [(0, 100)]  # the door
     late = 100 + round(parting.LATE_S * RATE)
-    assert not run(law, range(late - 12, late), 1)[-1].arrived
-    last = run(law, range(late, late + 12), 1)[-1]
+    planned = 12 + round(team_member.SILENCE_S * RATE)  # ticks until it has planned in place of the silent robot 0
+    assert not run(law, range(late - planned, late), 1)[-1].arrived
+    last = run(law, range(late, late + planned), 1)[-1]
     assert (last.arrived, last.unreachable) == (True, "")
     excursion.closed, excursion.away = shapely.Polygon(), []
-    assert run(law, range(late + 12, late + 24), 1)[-1].velocity[0] > 0.0
+    assert run(law, range(late + planned, late + 2 * planned), 1)[-1].velocity[0] > 0.0
 
 
 @pytest.mark.parametrize(("territory", "state"), [(shapely.box(1, -1, 3, 1), FREE), (shapely.Polygon(), OCCUPIED)])
