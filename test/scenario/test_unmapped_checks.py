@@ -62,7 +62,7 @@ def refusal(world: dict[str, Any]) -> str:
         (site(obstacles=[PALLET | {"from_s": 2, "until_s": 1}]), "obstacles[0].until_s is 1, must be after"),
         (site(obstacles=[PALLET | {"keep_out": True}]), "no scanner can sense a keep_out zone"),
         (site({}, obstacles=[box(0.4, -1, 1, 1, known=False)]), "'a' is 0.40 m from obstacles[0]"),
-        (site(obstacles=[PALLET], radio=BLOCK, robots=PAIR), "'a' is not a rover with a scanner"),
+        (site(obstacles=[PALLET], radio=BLOCK, robots=PAIR), "'a' has no scanner"),
         (site(pedestrians=[{"path_m": []}]), "pedestrians[0].path_m is empty"),
         (site(pedestrians=[{"path_m": [[1, 2, 3]]}]), "path_m[0] has 3 numbers, must be [x, y]"),
         (site(pedestrians=[{"path_m": PATH, "speed_m_s": 0}]), "speed_m_s is 0, must be at least 0.01"),

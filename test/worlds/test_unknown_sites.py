@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import numpy as np
 import pytest
+from experiments.exploring import explored
 
 from swarm_consensus import Simulation
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.behaviours.common.home import HOME, ROW
+from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.reasons import Reason
+from swarm_consensus.systems.shared_map.system import SYSTEM
 
 
 def corridor(length: float, vehicles: list[str], **changes: Any) -> dict[str, Any]:
@@ -74,3 +78,39 @@ def test_the_verdict_counts_what_a_scanner_covers(scanner: dict[str, Any], area:
     world["obstacles"][0]["polygon_m"] = [[4, -1.5], [4.2, -1.5], [4.2, 1.5], [4, 1.5]]
     world["robots"][0]["position_m"] = [2.0, 0.0]
     assert Simulation(world).run().metrics["explored_share"] == pytest.approx(area / (8 * 3), rel=0.03)
+
+
+@pytest.mark.slow
+@pytest.mark.release_after(1)
+@pytest.mark.parametrize("seed", range(10))
+def test_a_team_goes_on_or_says_why_not_when_its_planner_and_another_robot_fail(seed: int) -> None:
+    assert explored(seed).problems == ()
+
+
+@pytest.mark.slow
+def test_the_report_tells_who_saw_what_and_where_the_seconds_went(tmp_path: Path) -> None:
+    with Simulation(corridor(8.0, ["scout"] * 2, duration_s=6, expect={})) as sim:
+        metrics = sim.run().metrics
+        page = (sim.save(tmp_path / "run").folder / "report.html").read_text(encoding="utf-8")
+        first_seen = sim.series()["first_seen"]
+    behind, ahead = metrics["explorers"]
+    assert behind["first_seen_share"] + ahead["first_seen_share"] == pytest.approx(metrics["explored_share"], abs=1e-3)
+    assert first_seen[first_seen[:, 2] == 0, 0].mean() < first_seen[first_seen[:, 2] == 1, 0].mean()
+    assert sum(ahead["seconds"].values()) == pytest.approx(6.0, abs=0.3)  # each use is rounded to 0.1 s
+    assert ahead["seconds"]["discovering"] > 3.0
+    assert "Who saw what first" in page
+    assert "Exploration, in seconds" in page
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({"radio": {"range_m": 30, "wall_loss_db": 7}}, "17.1 m through 1 and 9.8 m through 2 discovered walls"),
+        ({"radio": {"range_m": 30, "wall_loss_db": 7}}, "about 1.5 times as fast as one"),
+        ({"radio": {"range_m": 8, "walls": "block"}}, "hardly faster than one; rovers that scan a full turn"),
+        ({"radio": {"range_m": 30}}, "also through walls, so four robots are about twice as fast"),
+    ],
+)
+def test_check_says_what_a_radio_lets_a_team_gain(changes: dict[str, Any], expected: str) -> None:
+    (line,) = SYSTEM.forecasts(parse_values(corridor(8.0, ["scout"] * 2, **changes)))
+    assert expected in line  # the ranges through walls, less 0.1 m and twice the reach of 0.18 m

@@ -20,14 +20,14 @@ from swarm_consensus.utilities.work import Work
 STRIDE = 0.8  # m that the fastest robot travels in one step
 HORIZON = 24  # steps of a rehearsal
 CONVOYS = 3  # that are tried, to the cheapest targets
-TRIES = 40  # changes to the best plan
+TRIES = 24  # changes to the best plan
+CHANGE = 0.01  # share of a plan's worth that is lost for each job that differs from the last plan
 TURN = 2.5  # steps that a robot loses by turning round
 _REACHED = 1.0  # m from a target
-_STRAINED = 0.03  # share of a plan's worth that is lost for each grade of the links at its end
+_STRAINED = 0.3  # share of a plan's worth that is lost for each grade of the links at its end
 _TURNING = 0.03  # the same for each step of turning
 _MEETING, _NARROW = 0.01, 4.0  # for each step of an encounter, and how much more in a narrow place
 _SOON = np.exp(-np.arange(HORIZON) / 10.0)  # weight of an encounter in each step
-CHANGE = 0.01
 _MOST_NODES = math.ceil(1.5 * HORIZON * STRIDE / (SQUARE * CELL))  # of a route
 _RATING_COST = 15_000  # in the units of `frontiers`, without that of the links
 _ROUTE_COST = 8_000
@@ -63,7 +63,7 @@ class Preference(NamedTuple):
 
 
 class PlanSearch:
-    """Compares plans for `members` on a roadmap. `tolerated` is the worst grade that a link may get."""
+    """Compares plans for `members` on a roadmap. Robots in a queue keep a `gap`, m."""
 
     def __init__(
         self,
@@ -71,14 +71,13 @@ class PlanSearch:
         members: Sequence[Member],
         destinations: Sequence[Destination],
         grades: LinkGrades,
-        tolerated: int,
         gap: float,
     ) -> None:
         self._roadmap = roadmap
         self._members = members
         self._destinations = destinations
         self._grades = grades
-        self.rehearsal = Rehearsal(grades, [member.place for member in members], tolerated, gap)
+        self.rehearsal = Rehearsal(grades, [member.place for member in members], gap)
         self._gap = gap
         self._starts = roadmap.nearest(np.array([member.place for member in members]))
         self._costs = np.stack([each.field.costs for each in destinations], axis=1).clip(max=1e4)  # (nodes, targets)
@@ -182,6 +181,14 @@ class PlanSearch:
             routes.append((yield from self._route(member, job))[0])
         progress = np.array(self.rehearsal.run(routes, self._queues(plan), steps)[0]).T
         return [np.array(route)[done] for route, done in zip(routes, progress, strict=True)]
+
+    def gets_on(self, plan: Plan, destination: int, count: int) -> Work[bool]:
+        """Return whether `count` members reach a destination, or the team is still under way at the horizon."""
+        before = self._grades.cost
+        tracks = np.array((yield from self.tracks(plan, HORIZON)))
+        yield _RATING_COST + self._grades.cost - before
+        arrived = self._costs[self._roadmap.nearest(tracks[:, -1]), destination] <= _REACHED + STRIDE
+        return bool(arrived.sum() >= count or (tracks[:, -1] != tracks[:, -2]).any())
 
     def remaining(self, destination: int) -> list[float]:
         """Return the cost of each member's way to a destination, m."""

@@ -1,7 +1,7 @@
 """Plays a joint plan through in steps: each robot follows its route, and waits whenever a step would split the team.
 
 The team holds a spanning tree of links. A step that overstretches one of them is taken only if another link, which is
-already good before the step, joins the two parts. Relays and changes of links therefore need no rules of their own.
+already there before the step, joins the two parts. Relays and changes of links therefore need no rules of their own.
 A robot also waits behind one that is ahead of it in a queue. Points are complex numbers, x + iy, m.
 """
 
@@ -11,16 +11,15 @@ from typing import Final
 
 from swarm_consensus.safety.sight.wall_count import CELL_RADIUS, Band, FreeCells, LinkReach
 
-GOOD: Final = 0  # a link that has the planner's margin
-TIGHT: Final = 1  # one that the shield would just allow
+GOOD: Final = 0  # a link that would survive one more wall, so that both robots are free to move on
+TIGHT: Final = 1  # one that the shield allows, with a margin
 BROKEN: Final = 2
-_SPARE_LENGTH: Final = (1.0, 0.5)  # m by which a good and a tight link are shorter than the shield's limit
-_SPARE_SHARE: Final = (0.2, 0.1)  # the same as a share of the longest link, if that is less
-_SPARE_THROUGH: Final = (
-    0.3,
+_SPARE_LENGTH, _SPARE_SHARE = (
+    0.7,
     0.15,
-)  # m by which their bands are wider than the shield's margin, if they may cross walls
-_SPARE_IN_SIGHT: Final = (0.15, 0.0)  # and if they may not
+)  # m below the shield's limit; or this share of the longest link, if that is less
+_SPARE_THROUGH: Final = 0.25  # m by which a band is wider than the shield's margin, if links may cross walls
+_SPARE_IN_SIGHT: Final = 0.1  # and if they may not
 _ENDS: Final = -0.15  # m by which a band extends beyond the robots; walls keep farther from them
 _GRID: Final = 5.0  # 1/m; links whose ends round to the same points share their grade
 _COLUMN_COST: Final = 20  # of a column of cells, in the units of `frontiers`
@@ -34,47 +33,39 @@ class LinkGrades:
     """
 
     def __init__(self, longest: float, beside: float, walls: tuple[LinkReach, FreeCells] | None) -> None:
-        self._longest = longest
         self._walls = walls
-        self._spare = [min(_SPARE_LENGTH[grade], _SPARE_SHARE[grade] * longest) for grade in (GOOD, TIGHT)]
-        self._limits = [longest - spare for spare in self._spare]  # m
-        self._short = longest - self._spare[GOOD]  # m, up to which every link is good
-        self._half_widths = [0.0, 0.0]  # m
+        self._longest = longest - min(_SPARE_LENGTH, _SPARE_SHARE * longest)
+        self._short = self._longest  # m, up to which every link is good
+        self._half_width = 0.0  # m
         if walls is not None:
             reach = walls[0]
-            self._short = min(self._short, max(beside, self._short - reach.ranges[0] + reach.unseen))
-            spare = _SPARE_THROUGH if len(reach.ranges) > 1 else _SPARE_IN_SIGHT
-            if reach.unseen:  # a team that relies on a longer line of sight is held at the first corner
-                self._limits[GOOD] -= reach.ranges[0] - reach.ranges[1]
-            self._half_widths = [reach.margin + CELL_RADIUS + spare[grade] for grade in (GOOD, TIGHT)]
-        self._known: dict[tuple[int, int, int, int, int], bool] = {}
+            self._short = min(self._longest, max(beside, self._longest - reach.ranges[0] + reach.unseen))
+            self._half_width = reach.margin + CELL_RADIUS + (_SPARE_THROUGH if reach.unseen else _SPARE_IN_SIGHT)
+        self._known: dict[tuple[int, int, int, int], int] = {}
         self.cost = 0  # of all calls so far
 
-    def grade(self, one: complex, other: complex, worst: int = TIGHT) -> int:
-        """Return the grade of a link; `BROKEN` also if it is worse than `worst`."""
+    def grade(self, one: complex, other: complex) -> int:
         self.cost += _LINK_COST
         length = abs(other - one)
         if length <= self._short:
             return GOOD
-        for grade in range(min(worst, TIGHT) + 1):
-            if length <= self._limits[grade] and self._passes_walls(one, other, length, grade):
-                return grade
-        return BROKEN
-
-    def _passes_walls(self, one: complex, other: complex, length: float, grade: int) -> bool:
-        if self._walls is None:
-            return True
+        if self._walls is None or length > self._longest:
+            return BROKEN
         x, y, u, v = one.real, one.imag, other.real, other.imag
-        key = (round(_GRID * x), round(_GRID * y), round(_GRID * u), round(_GRID * v), grade)
-        passes = self._known.get(key)
-        if passes is None:
+        key = (round(_GRID * x), round(_GRID * y), round(_GRID * u), round(_GRID * v))
+        grade = self._known.get(key)
+        if grade is None:
             reach, cells = self._walls
-            half, before = self._half_widths[grade], reach.visited
-            lost = reach.ranges[0] - reach.along(cells, Band(x, y, u, v, half, half, _ENDS, _ENDS))  # m, in walls
-            passes = length <= self._longest - lost - self._spare[grade]
-            self._known[key] = passes
+            before = reach.visited
+            found = reach.along(cells, Band(x, y, u, v, self._half_width, self._half_width, _ENDS, _ENDS))
+            behind_another = (
+                max([each for each in reach.ranges if each < found], default=0.0) if reach.unseen else found
+            )
+            needed = length + reach.ranges[0] - self._longest  # m of the radio's range
+            grade = GOOD if needed <= behind_another else TIGHT if needed <= found else BROKEN
+            self._known[key] = grade
             self.cost += _COLUMN_COST * (reach.visited - before)
-        return passes
+        return grade
 
 
 class Link:
@@ -85,7 +76,7 @@ class Link:
 
 
 class Rehearsal:
-    """A team at `places`. Its links may become as bad as the grade `tolerated`, or stay as bad as they are.
+    """A team at `places`. No link may break, and one that is broken may only become shorter.
 
     Robots in a queue keep a `gap`, m.
 
@@ -95,18 +86,22 @@ class Rehearsal:
         The best spanning tree at the start.
     """
 
-    def __init__(self, grades: LinkGrades, places: list[complex], tolerated: int, gap: float) -> None:
+    def __init__(self, grades: LinkGrades, places: list[complex], gap: float) -> None:
         self._gap = gap
         self._grades = grades
         self._places = places
-        self._tolerated = tolerated
-        self.tree: list[Link] = []
+        self.tree = self._best_tree(places)
+
+    def _best_tree(self, places: list[complex]) -> list[Link]:
+        """Return the spanning tree of the best grades, and among those of the shortest links."""
+        tree: list[Link] = []
         groups = list(range(len(places)))
         for worst in (GOOD, TIGHT, BROKEN):
             for _, one, other in _pairs_apart(places, groups):
-                if groups[one] != groups[other] and grades.grade(places[one], places[other], worst) <= worst:
-                    self.tree.append(Link(one, other, worst))
+                if groups[one] != groups[other] and self._grades.grade(places[one], places[other]) <= worst:
+                    tree.append(Link(one, other, worst))
                     _join(groups, one, other)
+        return tree
 
     def run(self, routes: list[list[complex]], queues: list[list[int]], steps: int) -> tuple[list[list[int]], int]:
         """Return each robot's index in its route after 0 to `steps` steps, and the sum of the last links' grades.
@@ -133,7 +128,7 @@ class Rehearsal:
                     if group is movers:
                         break
             progress += [done] * (steps + 1 - len(progress) if done == before else 1)
-        return progress, sum([link.grade for link in tree])
+        return progress, sum([link.grade for link in self._best_tree(at)])
 
     def _free_to_move(self, queues: list[list[int]], at: list[complex], wanted: list[complex]) -> list[int]:
         """Return the robots whose step does not end at one before them in their queue, the last ones first."""
@@ -157,20 +152,19 @@ class Rehearsal:
             if ahead[one] == at[one] and ahead[other] == at[other]:
                 kept.append(link)
                 continue
-            worst = max(link.grade, self._tolerated)
-            grade = grades.grade(ahead[one], ahead[other], worst)
+            grade = grades.grade(ahead[one], ahead[other])
             is_shorter = abs(ahead[one] - ahead[other]) <= abs(at[one] - at[other])
-            if grade <= worst and (grade < BROKEN or is_shorter):
+            if grade < BROKEN or (link.grade == BROKEN and is_shorter):
                 kept.append(link if grade == link.grade else Link(one, other, grade))
         if len(kept) == len(tree):
             return kept
-        groups, worst = list(range(len(at))), self._tolerated
+        groups = list(range(len(at)))
         for link in kept:
             _join(groups, link.one, link.other)
         for _, one, other in _pairs_apart(ahead, groups):
             if groups[one] != groups[other]:
-                grade = grades.grade(ahead[one], ahead[other], worst)
-                if grade <= worst and grades.grade(at[one], at[other], worst) <= worst:
+                grade = grades.grade(ahead[one], ahead[other])
+                if grade < BROKEN and grades.grade(at[one], at[other]) < BROKEN:
                     kept.append(Link(one, other, grade))
                     _join(groups, one, other)
         return kept if len(kept) == len(tree) else None

@@ -21,8 +21,8 @@ from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.work import Work
 
 SQUARE = 4  # cells; too few for a square to have passable cells on both sides of a wall
-_ROOMS = (0.15, 0.3, 0.5)  # m beyond the clearance
-_NEAR_WALLS = np.array((1.8, 1.4, 1.15, 1.0))  # cost per m, by the number of those distances that a node keeps
+_ROOMS = (0.2, 0.45, 0.7)  # m beyond the clearance
+_NEAR_WALLS = np.array((3.0, 1.8, 1.3, 1.0))  # cost per m, by the number of those distances that a node keeps
 _UNKNOWN = 2.0  # factor on the cost in unknown space
 _CENTRAL = np.array((0, 1, 1, 0, 1, 2, 2, 1, 1, 2, 2, 1, 0, 1, 1, 0), np.uint8)  # breaks ties within a square
 

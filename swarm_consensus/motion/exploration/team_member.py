@@ -62,8 +62,8 @@ class TeamMember:
         if not plans or (is_resumed and self._note is None):
             self._planner.restart()
             self._planning.restart()
+        self._planner.observe(situation)
         if plans:
-            self._planner.observe(situation)
             self._planning.advance(tick)
         return Course() if self._note is None else self._following(situation, self._note)
 

@@ -1,7 +1,8 @@
 """The robot that plans for a connected team: it chooses destinations, searches for a plan, and watches the progress.
 
 A team normally spreads out. If it stands still, or sees none of its targets for long, it travels as a convoy to one
-target. If that makes no progress either, the target has failed, and the team closes up before it tries again.
+target. If that makes no progress either, the target has failed. The team then closes up by going back the way
+that it came, until the convoy can pass.
 Points are complex numbers, x + iy, m.
 """
 
@@ -16,12 +17,13 @@ import numpy as np
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.exploration.course import PATIENCE_S, STEP
 from swarm_consensus.motion.exploration.joint_plan import Destination, Job, Member, Plan, PlanSearch, Preference
-from swarm_consensus.motion.exploration.rehearsal import GOOD, TIGHT, LinkGrades
+from swarm_consensus.motion.exploration.rehearsal import LinkGrades
 from swarm_consensus.motion.exploration.roadmap import Roadmap
 from swarm_consensus.motion.exploration.targets import AROUND, Targets, TargetSearch, places_of
+from swarm_consensus.motion.exploration.team_history import TeamHistory
 from swarm_consensus.motion.exploration.team_note import MOST, SHOWN, Track, track_of
 from swarm_consensus.motion.mapping.site_map import SiteMap
-from swarm_consensus.motion.mapping.tiles import CELL, UNKNOWN, assemble
+from swarm_consensus.motion.mapping.tiles import CELL, UNKNOWN, Points, assemble
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.safety.sight.wall_count import FreeCells
 from swarm_consensus.utilities.work import Work
@@ -30,7 +32,7 @@ DESTINATIONS = 10  # targets that a plan is rated by
 APART = 3.0  # m between two of them, at least
 PENALTY = 8.0  # m of a target's penalty that leave 1 / e of its worth
 FRUITLESS_S = 30.0  # s without a seen target, beyond twice the travel to the nearest, after which a convoy forms
-CLOSING_S = 8.0  # s for which a team closes up
+CLOSING_S = (3.0, 20.0)  # s for which a team closes up, at least and at most
 BESIDE = 0.8  # m beyond the separation, within which two robots are adjacent
 # Where links through walls are short, a robot that stays behind must be fetched later. Near work and a close team are
 # then worth more.
@@ -50,7 +52,7 @@ class TeamPlan(NamedTuple):
 
 
 class TeamPlanner:
-    """Call `observe` in every tick, also while `plan` is at work."""
+    """Call `observe` in every tick, also while `plan` is at work, and while another robot plans."""
 
     def __init__(self, briefing: Briefing, site: SiteMap, search: TargetSearch) -> None:
         self._briefing = briefing
@@ -66,18 +68,24 @@ class TeamPlanner:
         self._moved_at = 0.0  # s, when a robot last moved by `STEP`
         self._motions: dict[int, tuple[complex, complex]] = {}  # by robot: where that was, and in which direction
         self._jobs: dict[int, tuple[complex | None, int]] = {}  # the last plan by robot: its destination and `Job.by`
+        self._history = TeamHistory()
+        self._is_stuck = False  # no robot moves in the last plan
         self._now: Situation
 
     def restart(self) -> None:
         self.formation = Formation.SPREAD
         self._deadline = math.inf
-        self._motions = {}
+        self._is_stuck = False
+        self._moved_at = self._site.now
         self._jobs = {}
 
     def observe(self, situation: Situation) -> None:
         self._now = situation
         self._convoy_watch.elapse(self._briefing.period)
-        for robot, place in self._places().items():
+        places = self._places()
+        if self.formation is not Formation.CLOSING_UP:
+            self._history.add(places)
+        for robot, place in places.items():
             before = self._motions.get(robot)
             if before is None or abs(place - before[0]) > STEP:
                 self._motions[robot] = place, 0j if before is None else place - before[0]
@@ -90,28 +98,27 @@ class TeamPlanner:
             self.restart()
             return TeamPlan(self._now.tick, {} if found is None else (yield from self._way_home(found)), True)
         self._change_formation()
-        if self.formation is Formation.CLOSING_UP:
-            tracks = yield from self._meeting(found.roadmap, self._middle())
-        else:
+        tracks = (yield from self._closing_up(found)) if self.formation is Formation.CLOSING_UP else None
+        if tracks is None:
             tracks = yield from self._exploring(found)
+        self._is_stuck = not any(track.steps for track in tracks.values())
         return TeamPlan(self._now.tick, tracks, False)
 
     def _change_formation(self) -> None:
         now, targets = self._site.now, {place for place, _ in self._jobs.values() if place is not None}
         if self.formation is Formation.CLOSING_UP:
-            if now > self._deadline:
-                self._form_convoy()
-        elif any(self._site.state_at(place.real, place.imag) != UNKNOWN for place in targets):
+            return
+        if any(self._site.state_at(place.real, place.imag) != UNKNOWN for place in targets):
             self.formation = Formation.SPREAD
             self._deadline = math.inf
             self._moved_at = now
         elif self.formation is Formation.SPREAD:
-            if now > self._deadline or now - self._moved_at > 0.5 * self._patience:
+            if self._is_stuck or now > self._deadline or now - self._moved_at > 0.5 * self._patience:
                 self._form_convoy()
-        elif self._convoy_to is not None and self._convoy_watch.idle > self._patience:
+        elif self._convoy_to is not None and (self._is_stuck or self._convoy_watch.idle > self._patience):
             self._search.fail(self._convoy_to)
             self.formation = Formation.CLOSING_UP
-            self._deadline = now + CLOSING_S
+            self._deadline = now + CLOSING_S[1]
             self._jobs = {}
 
     def _form_convoy(self) -> None:
@@ -119,14 +126,25 @@ class TeamPlanner:
         self._convoy_to = None
         self._jobs = {}
 
+    def _closing_up(self, found: Targets) -> Work[dict[int, Track] | None]:
+        """Return the tracks that lead back; None once the team has formed a convoy again."""
+        destinations = yield from self._destinations(found, 1)
+        grades = yield from self._grades(found.roadmap)
+        members, left = self._members(), self._deadline - self._site.now
+        search = PlanSearch(found.roadmap, members, destinations, grades, self._now.widest)
+        can_pass = left < CLOSING_S[1] - CLOSING_S[0] and (yield from search.gets_on(search.convoy(0), 0, 1))
+        ways = self._history.way_back({member.robot: member.place for member in members}, SHOWN)
+        if ways is None or can_pass or left < 0.0:
+            self._form_convoy()
+            return None
+        return _tracks(search, members, list(ways.values()))
+
     def _exploring(self, found: Targets) -> Work[dict[int, Track]]:
         is_convoy = self.formation is Formation.CONVOY
         destinations = yield from self._destinations(found, 1 if is_convoy else DESTINATIONS)
         grades = yield from self._grades(found.roadmap)
         members = self._members()
-        search = PlanSearch(
-            found.roadmap, members, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest
-        )
+        search = PlanSearch(found.roadmap, members, destinations, grades, self._now.widest)
         if is_convoy:
             plan = search.convoy(0)
             self._watch_convoy(destinations[0].place, sum(search.remaining(0)))
@@ -140,8 +158,8 @@ class TeamPlanner:
             for member, job in zip(members, plan, strict=True)
         }
         moved = [each._replace(place=self._places().get(each.robot, each.place)) for each in members]
-        search = PlanSearch(found.roadmap, moved, destinations, grades, TIGHT if is_convoy else GOOD, self._now.widest)
-        return (yield from _tracks(search, moved, plan))
+        search = PlanSearch(found.roadmap, moved, destinations, grades, self._now.widest)
+        return _tracks(search, moved, (yield from search.tracks(plan, SHOWN)))
 
     def _watch_convoy(self, target: complex, remaining: float) -> None:
         if self._convoy_to is None or abs(target - self._convoy_to) > AROUND:
@@ -185,22 +203,22 @@ class TeamPlanner:
         return LONG_LINKS if through_a_wall > sight else SHORT_LINKS
 
     def _way_home(self, found: Targets) -> Work[dict[int, Track]]:
-        base = self._briefing.task.base
-        return (yield from self._meeting(found.roadmap, base)) if base is not None and base in self._places() else {}
-
-    def _meeting(self, roadmap: Roadmap, robot: int) -> Work[dict[int, Track]]:
-        """Return the tracks on which all go to one robot."""
-        place = self._places()[robot]
+        """Return the tracks on which all go to the base, if there is one."""
+        base, roadmap = self._briefing.task.base, found.roadmap
+        place = None if base is None else self._places().get(base)
+        if place is None:
+            return {}
         destination = Destination(place, (yield from roadmap.field(roadmap.nearest(np.array([place])))), 1.0)
         grades = yield from self._grades(roadmap)
         members = self._members()
-        search = PlanSearch(roadmap, members, [destination], grades, TIGHT, 0.0)
-        return (yield from _tracks(search, members, tuple([Job(0, row) for row in range(len(members))])))
-
-    def _middle(self) -> int:
-        """Return the robot that is nearest to all others."""
-        places = self._places()
-        return min(places, key=lambda robot: sum([abs(each - places[robot]) for each in places.values()]))
+        search = PlanSearch(roadmap, members, [destination], grades, 0.0)
+        plan = tuple([Job(0, row) for row in range(len(members))])
+        ways = None
+        if not (yield from search.gets_on(plan, 0, len(members))):
+            ways = self._history.way_back({member.robot: member.place for member in members}, SHOWN)
+        self.formation = Formation.SPREAD if ways is None else Formation.CLOSING_UP
+        tracks = (yield from search.tracks(plan, SHOWN)) if ways is None else list(ways.values())
+        return _tracks(search, members, tracks)
 
     def _places(self) -> dict[int, complex]:
         here, others = places_of(self._now)
@@ -231,9 +249,8 @@ class TeamPlanner:
         return LinkGrades(self._briefing.link, beside, (reach, FreeCells(free, west, south)))
 
 
-def _tracks(search: PlanSearch, members: list[Member], plan: Plan) -> Work[dict[int, Track]]:
-    """Return the beginning of each member's track, with its farthest neighbour in the tree of links."""
-    tracks = yield from search.tracks(plan, SHOWN)
+def _tracks(search: PlanSearch, members: list[Member], tracks: list[Points]) -> dict[int, Track]:
+    """Return each member's track, with its farthest neighbour in the tree of links."""
     partners: dict[int, int] = {}
     for link in sorted(search.rehearsal.tree, key=lambda each: abs(members[each.one][1] - members[each.other][1])):
         partners[link.one] = members[link.other].robot

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarm_consensus.network.walls import unmapped_range, wall_ranges
+from swarm_consensus.safety.sight.wall_count import THIN
 from swarm_consensus.scanners.checks.mounting import scanner_notes
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import in_map_terms
-from swarm_consensus.scenario.checks.site import blind_vehicles, top_speed
+from swarm_consensus.scenario.checks.site import top_speed
 from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.placement import senses_walls
 from swarm_consensus.scenario.roster import names_of
 
 _ROUNDED = 1e-6  # m/s
@@ -26,14 +28,14 @@ def sensing_notes(scenario: Scenario) -> Iterator[str]:
 
 
 def _unmapped_wall_notes(scenario: Scenario) -> Iterator[str]:
-    """Yield what rovers that maintain links assume about the walls that weaken their radio."""
+    """Yield what robots that maintain links assume about the walls that weaken their radio."""
     length, crossed = unmapped_range(wall_ranges(scenario.radio.attenuation))
-    all_sense_walls = not blind_vehicles(scenario) and all(model.dims == 2 for model in models_of(scenario))
     has_links = scenario.control.redundancy and sum(len(names_of(each)) for each in scenario.robots) > 1
-    if length and all_sense_walls and has_links:
+    if length and senses_walls(scenario) and has_links:
         yield (
             f"radio.wall_loss_db is {scenario.radio.wall_loss_db:g}: robots assume that a link of up to {length:.1f} m "
-            f"crosses at most {crossed} walls; if the site has more, increase it or use radio.walls: block instead"
+            f"crosses at most {crossed} walls, and that whatever is at most {THIN:g} m thick is one wall; if the site "
+            "has more, increase it or use radio.walls: block instead"
         )
 
 

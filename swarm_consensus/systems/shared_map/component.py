@@ -33,6 +33,7 @@ JUMP_M, JUMP_RAD = 0.5, 0.15  # smaller corrections are left to newer scans
 _SETTLES_S = 1.0  # in which an outlier may return, and scans from before the jump arrive
 _SPARE = 1.5  # factor by which a vehicle may exceed its limits
 _AGAIN_S = 1.5  # shortest time between two assessments of one tile
+_HURRY = 3.0  # factor by which both are shorter if the map is needed: links and explorers wait for free space
 ASSESSED = 16  # tiles in one tick
 _CHANGED = 20  # worth of a cell that contradicts the shared map; one that is new to it is worth 1
 _CONFIRMS = 128  # unpublished cells that are worth sending as a vote, although the shared map has them
@@ -82,7 +83,7 @@ class SharedMapComponent(SystemComponent, SiteFollower):
             self._site.forget()
             self._gossip.withdraw()
         if tick >= self._review_due:
-            self._review_due = tick + round(_REVIEW_S * self._config.rate)
+            self._review_due = tick + round(_REVIEW_S * self._config.rate / _hurry(self._site))
             changed |= self._in_range(*context.here.numbers[:2])
         self._publisher.review(changed, tick)
         if self._jumps.settles is None:
@@ -117,6 +118,10 @@ class SharedMapComponent(SystemComponent, SiteFollower):
             range(math.floor((at - self._range) / SIDE), math.floor((at + self._range) / SIDE) + 1) for at in (x, y)
         ]
         return set(product(columns, rows))
+
+
+def _hurry(site: SiteMap) -> float:
+    return _HURRY if site.needs_free_space else 1.0
 
 
 class JumpDetector:
@@ -171,7 +176,7 @@ class Publisher:
         changes = self._site.own.changes
         for key in sorted(keys):
             if key in changes and key not in self._due and self._settled.get(key) != changes[key]:
-                self._due[key] = tick + round(_AGAIN_S * self._rate)
+                self._due[key] = tick + round(_AGAIN_S * self._rate / _hurry(self._site))
                 is_new = key not in self._worth and self._gossip.replica.layers.tile(self._gossip.own, key) is None
                 if is_new and self._left:
                     self._assess(key)

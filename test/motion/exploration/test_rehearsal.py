@@ -8,22 +8,21 @@ import pytest
 from swarm_consensus.motion.exploration.rehearsal import BROKEN, GOOD, TIGHT, LinkGrades, Rehearsal
 from swarm_consensus.safety.sight.wall_count import FreeCells, LinkReach
 
-LONGEST = 6.0  # m; a good link is 1 m shorter, and a tight one 0.5 m
+LONGEST = 6.0  # m; the rehearsal keeps 0.7 m from that
 
 
 def line(start, end):
     return np.linspace(start, end, round(abs(end - start) / 0.5) + 1).astype(complex).tolist()
 
 
-def ends(routes, queues=None, tolerated=GOOD, grades=None):
-    rehearsal = Rehearsal(grades or LinkGrades(LONGEST, 1.0, None), [route[0] for route in routes], tolerated, 1.0)
+def ends(routes, queues=None, grades=None):
+    rehearsal = Rehearsal(grades or LinkGrades(LONGEST, 1.0, None), [route[0] for route in routes], 1.0)
     progress, _ = rehearsal.run(routes, queues or [[robot] for robot in range(len(routes))], 60)
     return [route[done] for route, done in zip(routes, progress[-1], strict=True)]
 
 
-@pytest.mark.parametrize(("tolerated", "farthest"), [(GOOD, 5.0), (TIGHT, 5.5)])
-def test_a_robot_waits_at_the_end_of_its_link(tolerated, farthest):
-    assert ends([[0j], line(1, 20)], tolerated=tolerated) == [0, farthest]
+def test_a_robot_waits_at_the_end_of_its_link():
+    assert ends([[0j], line(1, 20)]) == [0, 5]
 
 
 def test_robots_that_leave_a_base_together_form_a_chain():
@@ -31,7 +30,7 @@ def test_robots_that_leave_a_base_together_form_a_chain():
 
 
 def test_another_link_takes_over():
-    assert ends([[0j], [4 + 0j], [8 + 0j], line(1j, 20 + 1j)])[3] == 12.5 + 1j  # within 5 m of the last relay
+    assert ends([[0j], [4 + 0j], [8 + 0j], line(1j, 20 + 1j)])[3] == 13 + 1j  # within 5.3 m of the last relay
 
 
 def test_a_queue_keeps_its_gap():
@@ -48,5 +47,6 @@ def test_a_wall_shortens_a_link_by_what_the_shield_counts():
     free[100:104] = free[200:204] = 0  # walls at x = 10 and 20 m
     reach = LinkReach(30.0, (17.5, 10.2, 5.9, 3.5), 0.3)
     grades = LinkGrades(29.4, 1.0, (reach, FreeCells(free, 0, -30)))
-    assert [grades.grade(2, x) for x in (17.5, 18.2, 19.0)] == [GOOD, TIGHT, BROKEN]  # 17.5 - 0.6 m, less the spare
-    assert [grades.grade(9.0, 21.5), grades.grade(12.0, 21.5)] == [BROKEN, GOOD]
+    # The ranges through one and two walls, less 0.6 m of margins and 0.7 m to spare, are 16.2 and 8.9 m.
+    assert [grades.grade(2, 2 + x) for x in (8.8, 9.2, 16.0, 16.4)] == [GOOD, TIGHT, TIGHT, BROKEN]
+    assert grades.grade(9.0, 21.5) == BROKEN

@@ -17,6 +17,7 @@ from swarm_consensus.scenario.maps.outlines import without_holes
 ROOM = 3.5  # m, least width of a room
 TEAM = 5  # robots, so that three are left for a quorum
 LONGEST_S = 240
+STAGNANT_S, RECENT_S = 40.0, 10.0  # without new floor, after which a reason that is this recent ends a run
 RADIOS = {
     "walls of 7 dB": {"range_m": 30.0, "wall_loss_db": 7.0},
     "walls of 4 dB": {"range_m": 14.0, "wall_loss_db": 4.0},
@@ -67,6 +68,7 @@ def drawn(seed: int) -> dict[str, Any]:
     def corners(shape: shapely.Geometry) -> list[list[float]]:
         return shapely.get_coordinates(affinity.rotate(shape, angle, (0.0, 0.0))).round(3).tolist()
 
+    up = [1.0] if "drones" in kind else []
     parts = {"separation": "scanner", "unheard_s": 360.0} if kind == "parting" else {}
     return {
         "file_version": 1,
@@ -75,7 +77,9 @@ def drawn(seed: int) -> dict[str, Any]:
         "vehicles": {"scout": DRONE if "drones" in kind else ROVER},
         "obstacles": [{"polygon_m": corners(each)[:-1], "known": False} for each in without_holes(fence - free)],
         "radio": RADIOS[kind] | {"loss": round(rng.uniform(0.05, 0.3), 2)},
-        "robots": [{"name": f"r{i}", "vehicle": "scout", "position_m": at} for i, at in enumerate(corners(starts))],
+        "robots": [
+            {"name": f"r{i}", "vehicle": "scout", "position_m": at + up} for i, at in enumerate(corners(starts))
+        ],
         "mission": {"behaviour": "explore"},
         "control": {"rate_hz": 10} | parts,
         **({"agreement": {}} if parts else {}),
@@ -97,19 +101,25 @@ class Outcome(NamedTuple):
 
 
 def explored(seed: int) -> Outcome:
-    """Run until both robots have failed and `MOST` is seen, or until all robots have stood for a reason for 20 s."""
-    world, at_work, share = drawn(seed), 0.0, 0.0
+    """Run until both robots have failed and `MOST` is seen, or the team has stood or seen nothing new for long."""
+    world, share = drawn(seed), 0.0
+    at_work = grown = explained = 0.0  # s: when a robot was last at work, the share grew, and a robot gave a reason
     last_failure = max(each["crash_s"] for each in world["faults"])
     with Simulation(world, seed=seed) as simulation:
         while not simulation.done:
             state = simulation.step()
             reasons = [each.reason for each in state.status if each is not None]
             at_work = state.time if any(reason in _AT_WORK for reason in reasons) else at_work
-            if round(10.0 * state.time) % 50 == 0 and state.time > last_failure:
-                share = simulation.verdict().metrics["explored_share"]
-                if share >= MOST or state.time > at_work + 20.0:
+            explained = (
+                state.time if any(reason not in (*_AT_WORK, Reason.ARRIVED) for reason in reasons) else explained
+            )
+            if round(10.0 * state.time) % 20 == 0 and state.time > last_failure:
+                before, share = share, simulation.verdict().metrics["explored_share"]
+                grown = state.time if share > before + 0.005 else grown
+                is_explained = state.time < explained + RECENT_S and state.time > grown + STAGNANT_S
+                if share >= MOST or state.time > at_work + RECENT_S or is_explained:
                     break
         problems = [f"{each.name}: {each.detail}" for each in simulation.verdict().expectations if not each.held]
-    if share < MOST and all(reason in (*_AT_WORK, Reason.ARRIVED) for reason in reasons):
+    if share < MOST and state.time >= explained + RECENT_S:
         problems.append("the team stays below 95 %, and does not say why")
     return Outcome(seed, state.time, share, tuple(reason.value or "moving" for reason in reasons), tuple(problems))
