@@ -28,7 +28,7 @@ def main() -> None:
     names, places = series["names"].tolist(), state.positions[:, :2]
     links = [(robot, names.index(other)) for robot, status in enumerate(state.status) for other in status.held]
 
-    def draw(axes) -> None:  # noqa: ANN001
+    def draw(axes) -> None:
         who_saw_what(scenario, series, axes)
         axes.plot(*segments(places, links).T, color=BLACK, linewidth=1.2, linestyle="--", label="maintained link")
         axes.scatter(*places.T, c=np.array(PALETTE)[: len(names)], edgecolors=BLACK, s=70, zorder=3)

@@ -1,8 +1,7 @@
 """Links among walls that are not on the map, in whole simulations that are judged by the true walls."""
 
-from types import SimpleNamespace
-
 import math
+from types import SimpleNamespace
 from typing import Any
 
 import msgspec

@@ -21,7 +21,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.search_grid import SIGHT, TRACKING_MARGIN, SearchGrid, unexplored_at
-from swarm_consensus.motion.exploration.explorer import SiteExplorer
+from swarm_consensus.motion.behaviours.exploration.explorer import SiteExplorer
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.safety.obstacles import Prism, blocking_walls

@@ -18,10 +18,10 @@ from situations import brief, seen
 from swarm_consensus import Simulation
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Task
+from swarm_consensus.motion.behaviours.exploration import parting, targets, team_member
+from swarm_consensus.motion.behaviours.exploration.parting import RoundNote
 from swarm_consensus.motion.behaviours.explore import explore
 from swarm_consensus.motion.excursion import Excursion, ExcursionPhase
-from swarm_consensus.motion.exploration import parting, targets, team_member
-from swarm_consensus.motion.exploration.parting import RoundNote
 from swarm_consensus.motion.mapping import shares as dividing
 from swarm_consensus.motion.mapping.merge import SharedLayers
 from swarm_consensus.motion.mapping.shares import Shares

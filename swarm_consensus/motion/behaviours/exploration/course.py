@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from swarm_consensus.motion.exploration import targets
+from swarm_consensus.motion.behaviours.exploration import targets
 from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.utilities.work import Work, advance
 
@@ -20,7 +20,7 @@ _PAUSE_S = 1.0  # s without a tick after which the robot may be elsewhere, so th
 
 
 @dataclass(frozen=True, slots=True)
-class Course:
+class ScoutCourse:
     goal: complex | None = None  # m, as x + iy; None to stand
     room: float = math.inf  # m that the robot may go towards it for the time being
     is_done: bool = False  # no target is left
@@ -28,13 +28,13 @@ class Course:
     waits_for: int | None = None  # the robot for whose link this one stands
 
 
-def along(points: Points, here: complex, steps: float = math.inf) -> Course:
+def along(points: Points, here: complex, steps: float = math.inf) -> ScoutCourse:
     """Return the course of a robot on a polyline, of which it may have passed a number of `steps`."""
     lengths = np.append(0.0, np.abs(np.diff(points)).cumsum())
     allowed = float(np.interp(steps, np.arange(len(lengths)), lengths))
     samples = np.arange(0.0, min(allowed, _SEARCHED) + _SAMPLE, _SAMPLE).clip(max=allowed)
     done = samples.item(np.abs(np.interp(samples, lengths, points) - here).argmin())
-    return Course(complex(np.interp(done + AHEAD, lengths, points)), allowed - done)
+    return ScoutCourse(complex(np.interp(done + AHEAD, lengths, points)), allowed - done)
 
 
 class RepeatedWork:

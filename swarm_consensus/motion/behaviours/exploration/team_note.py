@@ -17,7 +17,7 @@ SHOWN = 8  # steps of a track
 _Decimetres = Annotated[int, Meta(ge=-(10**7), le=10**7)]
 
 
-class Track(msgspec.Struct, array_like=True, frozen=True):
+class PlannedTrack(msgspec.Struct, array_like=True, frozen=True):
     """Where a robot is to be after each step, and the robot for whose link it waits if that is the same place."""
 
     x: _Decimetres
@@ -34,12 +34,12 @@ class PlanNote(msgspec.Struct, tag="plan", array_like=True, frozen=True):
     author: Index
     alive: Count  # the last tick at which the author has sent it
     tick: Count  # at which the tracks begin
-    tracks: Annotated[dict[Index, Track], Meta(max_length=MOST)]
+    tracks: Annotated[dict[Index, PlannedTrack], Meta(max_length=MOST)]
     is_done: bool  # no target is left; any tracks lead to the base
     unreachable: Annotated[str, Meta(max_length=60)]
 
 
-def track_of(points: Points, partner: int) -> Track:
+def track_of(points: Points, partner: int) -> PlannedTrack:
     rounded = np.rint(10.0 * points).astype(complex)
     steps = np.trim_zeros(np.diff(rounded), "b").view(float).clip(-127, 127).astype(np.int8)
-    return Track(int(rounded[0].real), int(rounded[0].imag), steps.tobytes(), partner)
+    return PlannedTrack(int(rounded[0].real), int(rounded[0].imag), steps.tobytes(), partner)

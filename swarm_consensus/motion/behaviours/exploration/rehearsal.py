@@ -2,7 +2,8 @@
 
 The team holds a spanning tree of links. A step that overstretches one of them is taken only if another link, which is
 already there before the step, joins the two parts. Relays and changes of links therefore need no rules of their own.
-A robot also waits behind one that is ahead of it in a queue. Points are complex numbers, x + iy, m.
+A robot also waits behind one that is ahead of it in a queue, or where their ways merge.
+Points are complex numbers, x + iy, m.
 """
 
 from __future__ import annotations
@@ -14,12 +15,12 @@ from swarm_consensus.safety.sight.wall_count import CELL_RADIUS, Band, FreeCells
 GOOD: Final = 0  # a link that would survive one more wall, so that both robots are free to move on
 TIGHT: Final = 1  # one that the shield allows, with a margin
 BROKEN: Final = 2
-_SPARE_LENGTH, _SPARE_SHARE = (
-    0.7,
-    0.15,
-)  # m below the shield's limit; or this share of the longest link, if that is less
+_SPARE_LENGTH: Final = 0.7  # m by which a link is shorter than the shield allows
+_SPARE_SHARE: Final = 0.15  # the same as a share of the longest link, if that is less
 _SPARE_THROUGH: Final = 0.25  # m by which a band is wider than the shield's margin, if links may cross walls
 _SPARE_IN_SIGHT: Final = 0.1  # and if they may not
+_MERGING: Final = 0.6  # m beyond the gap, within which a robot lets one go first that goes the same way
+_PARTING: Final = 0.05  # m by which two robots must part in a step for both to go on
 _ENDS: Final = -0.15  # m by which a band extends beyond the robots; walls keep farther from them
 _GRID: Final = 5.0  # 1/m; links whose ends round to the same points share their grade
 _COLUMN_COST: Final = 20  # of a column of cells, in the units of `frontiers`
@@ -58,17 +59,18 @@ class LinkGrades:
             reach, cells = self._walls
             before = reach.visited
             found = reach.along(cells, Band(x, y, u, v, self._half_width, self._half_width, _ENDS, _ENDS))
-            behind_another = (
-                max([each for each in reach.ranges if each < found], default=0.0) if reach.unseen else found
-            )
             needed = length + reach.ranges[0] - self._longest  # m of the radio's range
-            grade = GOOD if needed <= behind_another else TIGHT if needed <= found else BROKEN
+            shorter = max([each for each in reach.ranges if each < found], default=0.0)
+            is_good = needed <= shorter or not reach.unseen  # without that range, every link would be tight
+            grade = GOOD if is_good else TIGHT
+            if needed > found:
+                grade = BROKEN
             self._known[key] = grade
             self.cost += _COLUMN_COST * (reach.visited - before)
         return grade
 
 
-class Link:
+class TreeLink:
     def __init__(self, one: int, other: int, grade: int) -> None:
         self.one = one
         self.other = other
@@ -92,14 +94,14 @@ class Rehearsal:
         self._places = places
         self.tree = self._best_tree(places)
 
-    def _best_tree(self, places: list[complex]) -> list[Link]:
+    def _best_tree(self, places: list[complex]) -> list[TreeLink]:
         """Return the spanning tree of the best grades, and among those of the shortest links."""
-        tree: list[Link] = []
+        tree: list[TreeLink] = []
         groups = list(range(len(places)))
         for worst in (GOOD, TIGHT, BROKEN):
             for _, one, other in _pairs_apart(places, groups):
                 if groups[one] != groups[other] and self._grades.grade(places[one], places[other]) <= worst:
-                    tree.append(Link(one, other, worst))
+                    tree.append(TreeLink(one, other, worst))
                     _join(groups, one, other)
         return tree
 
@@ -142,9 +144,19 @@ class Rehearsal:
                 else:
                     taken.append(step)
                     free.append(robot)
-        return free[::-1]
+        return [robot for robot in free[::-1] if not any(self._merges(at, wanted, robot, other) for other in free)]
 
-    def _links_after(self, tree: list[Link], at: list[complex], ahead: list[complex]) -> list[Link] | None:
+    def _merges(self, at: list[complex], wanted: list[complex], robot: int, other: int) -> bool:
+        """Return whether a robot closes in on another that goes the same way and is ahead, as before a door."""
+        distance = abs(wanted[other] - wanted[robot])
+        if not self._gap or distance >= min(self._gap + _MERGING, abs(at[other] - at[robot]) + _PARTING):
+            return False
+        own = wanted[robot] - at[robot]
+        theirs = wanted[other] - at[other]
+        is_ahead = ((at[other] - at[robot]) * (own + theirs).conjugate()).real > 0.0
+        return is_ahead and (own * theirs.conjugate()).real > 0.0
+
+    def _links_after(self, tree: list[TreeLink], at: list[complex], ahead: list[complex]) -> list[TreeLink] | None:
         """Return a spanning tree after a step, or None if the step splits the team."""
         grades, kept = self._grades, []
         for link in tree:
@@ -155,7 +167,7 @@ class Rehearsal:
             grade = grades.grade(ahead[one], ahead[other])
             is_shorter = abs(ahead[one] - ahead[other]) <= abs(at[one] - at[other])
             if grade < BROKEN or (link.grade == BROKEN and is_shorter):
-                kept.append(link if grade == link.grade else Link(one, other, grade))
+                kept.append(link if grade == link.grade else TreeLink(one, other, grade))
         if len(kept) == len(tree):
             return kept
         groups = list(range(len(at)))
@@ -165,7 +177,7 @@ class Rehearsal:
             if groups[one] != groups[other]:
                 grade = grades.grade(ahead[one], ahead[other])
                 if grade < BROKEN and grades.grade(at[one], at[other]) < BROKEN:
-                    kept.append(Link(one, other, grade))
+                    kept.append(TreeLink(one, other, grade))
                     _join(groups, one, other)
         return kept if len(kept) == len(tree) else None
 

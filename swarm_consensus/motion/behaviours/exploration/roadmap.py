@@ -29,7 +29,7 @@ _CENTRAL = np.array((0, 1, 1, 0, 1, 2, 2, 1, 1, 2, 2, 1, 0, 1, 1, 0), np.uint8) 
 Nodes = NDArray[np.intp]
 
 
-class Field(NamedTuple):
+class CostField(NamedTuple):
     """The cheapest paths from all nodes to the nearest of some sources."""
 
     costs: Array  # m; infinite without a path
@@ -43,7 +43,7 @@ class Field(NamedTuple):
         return nodes
 
 
-class Roadmap:
+class CoarseRoadmap:
     """The graph of a window of `cells` whose south-western corner is at `corner`. Run `build` first.
 
     Attributes
@@ -108,7 +108,7 @@ class Roadmap:
             nodes[index] = np.abs(self.places - places[index]).argmin()
         return nodes
 
-    def field(self, sources: Nodes | Sequence[int]) -> Work[Field]:
+    def field(self, sources: Nodes | Sequence[int]) -> Work[CostField]:
         costs, onward, _ = dijkstra(self._graph, indices=sources, min_only=True, return_predecessors=True)
         yield 10_000 + 20 * len(costs)
-        return Field(costs, onward)
+        return CostField(costs, onward)

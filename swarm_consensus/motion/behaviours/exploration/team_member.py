@@ -15,11 +15,11 @@ from msgspec.structs import replace
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.behaviours.common.home import home
-from swarm_consensus.motion.exploration.course import Course, RepeatedWork, along
-from swarm_consensus.motion.exploration.joint_plan import STRIDE
-from swarm_consensus.motion.exploration.targets import TargetSearch, places_of
-from swarm_consensus.motion.exploration.team_note import PlanNote
-from swarm_consensus.motion.exploration.team_planner import BESIDE, TeamPlanner
+from swarm_consensus.motion.behaviours.exploration.course import RepeatedWork, ScoutCourse, along
+from swarm_consensus.motion.behaviours.exploration.joint_plan import STRIDE
+from swarm_consensus.motion.behaviours.exploration.targets import TargetSearch, places_of
+from swarm_consensus.motion.behaviours.exploration.team_note import PlanNote
+from swarm_consensus.motion.behaviours.exploration.team_planner import BESIDE, TeamPlanner
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.utilities.work import Work
 
@@ -51,7 +51,7 @@ class TeamMember:
         self._note = None
         self._last = -math.inf
 
-    def course(self, situation: Situation, has_scanned: bool) -> Course:
+    def course(self, situation: Situation, has_scanned: bool) -> ScoutCourse:
         tick, period = situation.tick, self._briefing.period
         if (tick - self._last) * period > SILENCE_S:
             self._led = tick
@@ -65,7 +65,7 @@ class TeamMember:
         self._planner.observe(situation)
         if plans:
             self._planning.advance(tick)
-        return Course() if self._note is None else self._following(situation, self._note)
+        return ScoutCourse() if self._note is None else self._following(situation, self._note)
 
     def note(self, situation: Situation) -> bytes | None:
         """Read the teammates' notes, ignoring malformed ones, and return the plan if it is new or due."""
@@ -101,21 +101,25 @@ class TeamMember:
         self._note = PlanNote(self._briefing.index, tick, tick, tracks, is_done, self._search.unreachable)
         self._is_new = True
 
-    def _following(self, situation: Situation, note: PlanNote) -> Course:
+    def _following(self, situation: Situation, note: PlanNote) -> ScoutCourse:
         track = note.tracks.get(self._briefing.index)
         if note.is_done and home(situation, self._briefing.task.base) is None:
-            return Course(is_done=True, unreachable=note.unreachable)
+            return ScoutCourse(is_done=True, unreachable=note.unreachable)
         if track is None:
             return self._accompanying(situation, note)
         course = along(track.points(), places_of(situation)[0], (situation.tick - note.tick) / self._step_ticks + EARLY)
-        return course if course.room > _THERE else Course(waits_for=track.partner)
+        return course if course.room > _THERE else ScoutCourse(waits_for=track.partner)
 
-    def _accompanying(self, situation: Situation, note: PlanNote) -> Course:
+    def _accompanying(self, situation: Situation, note: PlanNote) -> ScoutCourse:
         """Return the course of a robot without a track: to the nearest robot that has one."""
         rows = np.flatnonzero(np.isin(situation.others, list(note.tracks)))
         if not len(rows):
-            return Course()
+            return ScoutCourse()
         row = rows[situation.distance[rows].argmin()]
         room = situation.distance.item(row) - situation.separation.item(row) - BESIDE
         partner = situation.others.item(row)
-        return Course(complex(places_of(situation)[1][row]), room) if room > _THERE else Course(waits_for=partner)
+        return (
+            ScoutCourse(complex(places_of(situation)[1][row]), room)
+            if room > _THERE
+            else ScoutCourse(waits_for=partner)
+        )

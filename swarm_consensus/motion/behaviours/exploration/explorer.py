@@ -13,13 +13,13 @@ import numpy as np
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.behaviours.exploration import targets
+from swarm_consensus.motion.behaviours.exploration.course import STEP, ScoutCourse
+from swarm_consensus.motion.behaviours.exploration.own_choice import OwnChoice
+from swarm_consensus.motion.behaviours.exploration.parting import Parting
+from swarm_consensus.motion.behaviours.exploration.targets import TRIES, TargetSearch
+from swarm_consensus.motion.behaviours.exploration.team_member import TeamMember
 from swarm_consensus.motion.excursion import ExcursionPhase
-from swarm_consensus.motion.exploration import targets
-from swarm_consensus.motion.exploration.course import STEP, Course
-from swarm_consensus.motion.exploration.own_choice import OwnChoice
-from swarm_consensus.motion.exploration.parting import Parting
-from swarm_consensus.motion.exploration.targets import TRIES, TargetSearch
-from swarm_consensus.motion.exploration.team_member import TeamMember
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.motion.potential import attraction, saturate
@@ -41,7 +41,7 @@ class SiteExplorer:
         self._team = TeamMember(briefing, site, self._search)
         self._parting = Parting(briefing, site, targets.BUDGET) if briefing.excursion.longest else None
         self._watch = ProgressWatch(STEP)
-        self._course = Course()
+        self._course = ScoutCourse()
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         briefing, excursion = self._briefing, self._briefing.excursion
@@ -76,10 +76,12 @@ class SiteExplorer:
             search.follow_borders(parting.borders)
             self._own.restart()
             self._team.restart()
-            self._course = Course()
+            self._course = ScoutCourse()
         return waiting
 
-    def _driving(self, situation: Situation, course: Course, note: bytes | None, is_done: bool) -> PreferredVelocity:
+    def _driving(
+        self, situation: Situation, course: ScoutCourse, note: bytes | None, is_done: bool
+    ) -> PreferredVelocity:
         briefing, position = self._briefing, situation.position
         if course.goal is None:
             self._watch.restart()

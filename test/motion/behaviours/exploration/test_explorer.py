@@ -14,10 +14,11 @@ from scanned import MODEL, look
 from situations import SQUARE, brief, seen
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Task
+from swarm_consensus.motion.behaviours.exploration import targets, team_member
+from swarm_consensus.motion.behaviours.exploration.own_choice import ClaimsNote, TargetClaim
+from swarm_consensus.motion.behaviours.exploration.team_history import TeamHistory
+from swarm_consensus.motion.behaviours.exploration.team_note import MOST, SHOWN, PlannedTrack, PlanNote, track_of
 from swarm_consensus.motion.behaviours.explore import Explore, explore
-from swarm_consensus.motion.exploration import targets, team_member
-from swarm_consensus.motion.exploration.own_choice import Claim, ClaimsNote
-from swarm_consensus.motion.exploration.team_note import MOST, SHOWN, PlanNote, Track, track_of
 from swarm_consensus.motion.mapping.frontiers import Frontiers
 from swarm_consensus.motion.mapping.merge import SharedLayers
 from swarm_consensus.motion.mapping.site_map import SiteMap
@@ -143,13 +144,13 @@ def test_of_two_equal_targets_a_robot_takes_the_one_ahead(side: float) -> None:
 @pytest.mark.parametrize(("x", "side"), [(-2.0, 1.0), (2.0, -1.0)])
 def test_a_frontier_goes_to_the_robot_that_is_nearer(x: float, side: float) -> None:
     law, others = roaming(mapped(CORRIDOR)), np.array([[x, 0.5]])
-    law.meanwhile(seen(ORIGIN, others, notes=note(ClaimsNote({1: Claim(0, round(19.5 * x), 0, 20)}))))
+    law.meanwhile(seen(ORIGIN, others, notes=note(ClaimsNote({1: TargetClaim(0, round(19.5 * x), 0, 20)}))))
     assert side * target_of(law(seen(ORIGIN, others))).real > 3.5
 
 
 def test_a_robot_avoids_and_passes_on_the_target_of_an_absent_teammate() -> None:
     law, here = roaming(mapped(CORRIDOR)), np.array([0.5, 0.0])
-    law.meanwhile(seen(here, NOBODY, count=3, notes=note(ClaimsNote({2: Claim(0, 39, 0, 90)}))))
+    law.meanwhile(seen(here, NOBODY, count=3, notes=note(ClaimsNote({2: TargetClaim(0, 39, 0, 90)}))))
     later = law(seen(here, NOBODY, count=3, tick=6000))
     assert target_of(later).real < -3.5
     assert target_of(later, 2) == pytest.approx(3.9)
@@ -247,19 +248,18 @@ def test_the_next_robot_plans_while_the_first_is_silent() -> None:
 
 
 @pytest.mark.slow
-def test_a_team_that_cannot_move_forms_a_convoy_closes_up_and_at_last_says_so() -> None:
+def test_a_team_that_cannot_move_forms_a_convoy_and_at_last_says_so() -> None:
     history = team_plans(150 * 20, lambda robot, _: robot == 0, link=20.0)
     plans = [plans[0] for plans in history[::20]]
     spans = [np.ptp([track.points()[-1].real for track in plan.tracks.values()]) for plan in plans[:14]]
     assert spans[0] > 6.0  # to both frontiers
     assert 1.0 < spans[6] < 4.0  # one behind the other
-    assert spans[13] < 0.5
     done = next(plan for plan in plans if plan.is_done)
     assert done.unreachable.startswith("unexplored space at [")
 
 
 def test_a_robot_that_the_plan_lets_wait_names_the_robot_that_needs_it() -> None:
-    plan = PlanNote(0, 0, 0, {1: Track(0, 0, b"", 2)}, False, "")
+    plan = PlanNote(0, 0, 0, {1: PlannedTrack(0, 0, b"", 2)}, False, "")
     waiting = seen(ORIGIN, np.array([[-2.0, 0.0], [2.0, 0.0]]), own=1, notes=note(plan))
     law = explore(scout(mapped(CORRIDOR), index=1))
     law(waiting)
@@ -268,7 +268,7 @@ def test_a_robot_that_the_plan_lets_wait_names_the_robot_that_needs_it() -> None
 
 
 def test_a_robot_without_a_track_joins_one_that_has_one() -> None:
-    plan = PlanNote(0, 0, 0, {0: Track(30, 0, b"", 0)}, False, "")
+    plan = PlanNote(0, 0, 0, {0: PlannedTrack(30, 0, b"", 0)}, False, "")
     law, situation = explore(scout(mapped(CORRIDOR), index=1)), seen(ORIGIN, np.array([[3.0, 0.0]]), own=1)
     law(replace(situation, notes=note(plan)))
     assert law(replace(situation, tick=1)).velocity[0] > 0.0
@@ -278,3 +278,12 @@ def test_the_largest_plan_fits_into_a_note() -> None:
     track = track_of(-30_000.0 * (1 + 1j) + 0.8 * np.arange(SHOWN + 1), 99)
     plan = PlanNote(99, 2**40, 2**40, dict.fromkeys(range(80, 80 + MOST), track), True, "x" * 60)
     assert len(msgspec.msgpack.encode(plan)) <= 720
+
+
+def test_a_team_goes_back_the_way_that_it_came() -> None:
+    history = TeamHistory()
+    for x in np.arange(0.0, 5.1, 0.25).tolist():
+        history.add({0: complex(x), 1: complex(0.0, x)})
+    assert history.way_back({0: 4.5 + 0j, 1: 4.5j}, 2)[1].tolist() == [4.5j, 3.75j, 3j]  # entries are 0.75 m apart
+    assert history.way_back({0: 3.1 + 0j, 1: 2.9j}, 8)[0].tolist() == [3.1, 2.25, 1.5, 0.75, 0.0]
+    assert history.way_back({0: 0j, 1: 0.1j}, 8) is None

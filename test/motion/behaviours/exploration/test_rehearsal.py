@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import numpy as np
-import pytest
 
-from swarm_consensus.motion.exploration.rehearsal import BROKEN, GOOD, TIGHT, LinkGrades, Rehearsal
+from swarm_consensus.motion.behaviours.exploration.rehearsal import BROKEN, GOOD, TIGHT, LinkGrades, Rehearsal
 from swarm_consensus.safety.sight.wall_count import FreeCells, LinkReach
 
 LONGEST = 6.0  # m; the rehearsal keeps 0.7 m from that

@@ -16,8 +16,8 @@ import numpy as np
 
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Situation
-from swarm_consensus.motion.exploration.course import PATIENCE_S, STEP, Course, RepeatedWork, along
-from swarm_consensus.motion.exploration.targets import AROUND, Targets, TargetSearch, places_of
+from swarm_consensus.motion.behaviours.exploration.course import PATIENCE_S, STEP, RepeatedWork, ScoutCourse, along
+from swarm_consensus.motion.behaviours.exploration.targets import AROUND, Targets, TargetSearch, places_of
 from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import Count, Index
@@ -37,7 +37,7 @@ _BACK = 1.0  # m from its start, within which a robot has returned
 _Decimetres = Annotated[int, msgspec.Meta(ge=-(10**7), le=10**7)]
 
 
-class Claim(msgspec.Struct, array_like=True, frozen=True):
+class TargetClaim(msgspec.Struct, array_like=True, frozen=True):
     """A robot's target at a tick, and the cost of its way there; dm."""
 
     tick: Count
@@ -51,7 +51,7 @@ class Claim(msgspec.Struct, array_like=True, frozen=True):
 
 
 class ClaimsNote(msgspec.Struct, tag="claims", array_like=True):
-    claims: Annotated[dict[Index, Claim], msgspec.Meta(max_length=MOST + 1)]
+    claims: Annotated[dict[Index, TargetClaim], msgspec.Meta(max_length=MOST + 1)]
 
 
 _decoder = msgspec.msgpack.Decoder(ClaimsNote)
@@ -66,7 +66,7 @@ class OwnChoice:
         self._note_ticks = max(1, round(NOTE_S / briefing.period))
         self._choosing = RepeatedWork(self._choose, PLAN_S, briefing.period)
         self._watch = ProgressWatch(STEP)
-        self._claims: dict[int, Claim] = {}
+        self._claims: dict[int, TargetClaim] = {}
         self._target: complex | None = None
         self._is_done = not self._sight
         self._route: Points = np.zeros(0, complex)  # to the target
@@ -80,7 +80,7 @@ class OwnChoice:
         self._is_done = not self._sight
         self._choosing.restart()
 
-    def course(self, situation: Situation, has_scanned: bool) -> Course:
+    def course(self, situation: Situation, has_scanned: bool) -> ScoutCourse:
         self._now = situation
         here, velocity = places_of(situation)[0], complex(*situation.velocity[:2].tolist())
         self._start = here if self._start is None else self._start
@@ -93,7 +93,7 @@ class OwnChoice:
         goal = None if self._target is None else along(self._route, here).goal
         if self._is_done and self._briefing.roams and abs(self._start - here) > _BACK:
             goal = self._start  # where the robots merge their maps
-        return Course(goal, is_done=self._is_done, unreachable=self._search.unreachable)
+        return ScoutCourse(goal, is_done=self._is_done, unreachable=self._search.unreachable)
 
     def note(self, situation: Situation) -> bytes | None:
         """Read the teammates' claims, ignoring malformed notes, and return all that are known if a note is due."""
@@ -133,7 +133,7 @@ class OwnChoice:
         self._route = np.append(found.roadmap.places[path[::-1]], target)
         self._is_done = False
         x, y = round(10.0 * target.real), round(10.0 * target.imag)
-        self._claims[self._briefing.index] = Claim(self._now.tick, x, y, round(10.0 * remaining))
+        self._claims[self._briefing.index] = TargetClaim(self._now.tick, x, y, round(10.0 * remaining))
 
     def _count_failure(self) -> None:
         """Give the target up if the robot has made no progress, or the path planner finds no way."""

@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.behaviours.common.search_grid import unexplored_at
-from swarm_consensus.motion.exploration.roadmap import Field, Nodes, Roadmap
+from swarm_consensus.motion.behaviours.exploration.roadmap import CoarseRoadmap, CostField, Nodes
 from swarm_consensus.motion.mapping.frontiers import Frontiers, Mask
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.motion.mapping.static_layer import EVERYWHERE, StaticLayer
@@ -35,8 +35,8 @@ _LEFT = 0.1  # at most this share is unknown once it has been seen
 
 @dataclass(frozen=True, slots=True)
 class Targets:
-    roadmap: Roadmap
-    from_here: Field  # its source is the robot that has searched
+    roadmap: CoarseRoadmap
+    from_here: CostField  # its source is the robot that has searched
     places: Points
     nodes: Nodes  # at the places; for a place beyond the roadmap, where the way to it leaves that
     penalties: Array  # m
@@ -111,7 +111,7 @@ class TargetSearch:
                 if unreachable is None:
                     break
         self._note_result(bool(wanted.any()), unreachable)
-        roadmap = Roadmap(*found.within(ROADMAP))
+        roadmap = CoarseRoadmap(*found.within(ROADMAP))
         yield from roadmap.build(self._site.clearance)
         if not len(roadmap.places):
             return None

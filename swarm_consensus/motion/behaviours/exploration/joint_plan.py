@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from swarm_consensus.motion.exploration.rehearsal import LinkGrades, Rehearsal
-from swarm_consensus.motion.exploration.roadmap import SQUARE, Field, Nodes, Roadmap
+from swarm_consensus.motion.behaviours.exploration.rehearsal import LinkGrades, Rehearsal
+from swarm_consensus.motion.behaviours.exploration.roadmap import SQUARE, CoarseRoadmap, CostField, Nodes
 from swarm_consensus.motion.mapping.tiles import CELL, Points
 from swarm_consensus.utilities.work import Work
 
@@ -23,6 +23,7 @@ CONVOYS = 3  # that are tried, to the cheapest targets
 TRIES = 24  # changes to the best plan
 CHANGE = 0.01  # share of a plan's worth that is lost for each job that differs from the last plan
 TURN = 2.5  # steps that a robot loses by turning round
+PENALTY = 8.0  # m of a target's penalty that leave 1 / e of its worth
 _REACHED = 1.0  # m from a target
 _STRAINED = 0.3  # share of a plan's worth that is lost for each grade of the links at its end
 _TURNING = 0.03  # the same for each step of turning
@@ -33,7 +34,7 @@ _RATING_COST = 15_000  # in the units of `frontiers`, without that of the links
 _ROUTE_COST = 8_000
 
 
-class Member(NamedTuple):
+class PlannedRobot(NamedTuple):
     robot: int  # index in the roster
     place: complex
     direction: complex  # of its last motion; 0 if that is unknown
@@ -41,20 +42,20 @@ class Member(NamedTuple):
     scans: bool
 
 
-class Job(NamedTuple):
+class ScoutJob(NamedTuple):
     """Go to where the member `by` is, and from there to a destination, if there is one."""
 
     destination: int | None
     by: int
 
 
-class Destination(NamedTuple):
+class PlanTarget(NamedTuple):
     place: complex
-    field: Field
+    field: CostField
     worth: float
 
 
-Plan = tuple[Job, ...]
+Plan = tuple[ScoutJob, ...]
 
 
 class Preference(NamedTuple):
@@ -67,9 +68,9 @@ class PlanSearch:
 
     def __init__(
         self,
-        roadmap: Roadmap,
-        members: Sequence[Member],
-        destinations: Sequence[Destination],
+        roadmap: CoarseRoadmap,
+        members: Sequence[PlannedRobot],
+        destinations: Sequence[PlanTarget],
         grades: LinkGrades,
         gap: float,
     ) -> None:
@@ -83,14 +84,14 @@ class PlanSearch:
         self._costs = np.stack([each.field.costs for each in destinations], axis=1).clip(max=1e4)  # (nodes, targets)
         self._worths = np.array([each.worth for each in destinations])
         self._scans = np.array([member.scans for member in members])
-        self._to_members: dict[int, Field] = {}
-        self._routes: dict[tuple[int, Job], tuple[list[complex], Nodes, int]] = {}
+        self._to_members: dict[int, CostField] = {}
+        self._routes: dict[tuple[int, ScoutJob], tuple[list[complex], Nodes, int]] = {}
         self._ratings: dict[Plan, float] = {}
 
     def convoy(self, destination: int) -> Plan:
         """Return the plan in which all follow the robot that is nearest to a destination."""
         costs = self._costs[self._starts, destination] + 1e5 * ~self._scans
-        return (Job(destination, int(costs.argmin())),) * len(self._members)
+        return (ScoutJob(destination, int(costs.argmin())),) * len(self._members)
 
     def best(self, last: Plan | None, preference: Preference, rng: np.random.Generator) -> Work[Plan]:
         """Return the best plan that the search finds."""
@@ -108,11 +109,11 @@ class PlanSearch:
 
     def _spread(self) -> Plan:
         """Return the plan in which robots and destinations are paired, the cheapest first."""
-        costs = self._costs[self._starts] - 8.0 * np.log(self._worths) + 1e5 * ~self._scans[:, None]
-        jobs = [Job(int(row.argmin()), member) for member, row in enumerate(costs)]
+        costs = self._costs[self._starts] - PENALTY * np.log(self._worths) + 1e5 * ~self._scans[:, None]
+        jobs = [ScoutJob(int(row.argmin()), member) for member, row in enumerate(costs)]
         for _ in range(min(costs.shape)):
             member, destination = np.unravel_index(costs.argmin(), costs.shape)
-            jobs[member] = Job(int(destination), int(member))
+            jobs[member] = ScoutJob(int(destination), int(member))
             costs[member] = costs[:, destination] = math.inf
         return tuple(jobs)
 
@@ -126,7 +127,7 @@ class PlanSearch:
             by_cost = np.argsort(self._costs[self._starts[members[0] if is_direct else by]], kind="stable")
             destination = int(by_cost[min(rng.geometric(0.3), len(by_cost)) - 1])
         for member in members:
-            jobs[member] = Job(destination, member if is_direct else by)
+            jobs[member] = ScoutJob(destination, member if is_direct else by)
         return tuple(jobs)
 
     def _rating(self, plan: Plan, preference: Preference) -> Work[float]:
@@ -195,7 +196,7 @@ class PlanSearch:
         costs: list[float] = self._costs[self._starts, destination].tolist()
         return costs
 
-    def _route(self, index: int, job: Job) -> Work[tuple[list[complex], Nodes, int]]:
+    def _route(self, index: int, job: ScoutJob) -> Work[tuple[list[complex], Nodes, int]]:
         """Return a member's position and the nearest node after each step, and the steps of its first turn."""
         if (index, job) in self._routes:
             return self._routes[index, job]
