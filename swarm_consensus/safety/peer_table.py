@@ -360,9 +360,8 @@ class PeerTable:
             excluded = {*self.lost, *hidden, *self.adrift, *tight}
             if self.is_apart:
                 excluded.update(range(len(distances)))
-            self.links.end_epoch(
-                tick, here, distances, excluded, self._strained() | tight if self.marks_links else set()
-            )
+            marked = tight | self._strained() if self.marks_links else set()
+            self.links.end_epoch(tick, here, distances, excluded, marked)
 
     def _place_absent_drones(self, altitude: float) -> None:
         """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""

@@ -162,9 +162,8 @@ class Frontiers:
         self.costs: Array = costs.take(targets)
         self.areas: Array = CELL**2 * sizes.take(targets).astype(float)
         x, y = np.divmod(targets, ny)
-        around = np.ravel_multi_index(
-            (x[:, None, None] + _AROUND[:, None], y[:, None, None] + _AROUND), sizes.shape, "clip"
-        )
+        columns, rows = x[:, None, None] + _AROUND[:, None], y[:, None, None] + _AROUND
+        around = np.ravel_multi_index((columns, rows), sizes.shape, "clip")
         self.openness: Array = (sizes.take(around) > 0).mean(axis=(1, 2))
         yield 2 * around.size
 

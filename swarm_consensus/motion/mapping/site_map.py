@@ -1,6 +1,6 @@
 """One robot's map of the site: known walls, its own observations and those of its teammates.
 
-Collision avoidance does not use this map, so a wrong map costs only time.
+Collision avoidance does not use this map, so a wrong map costs only time, or a link through walls (`ever_free`).
 """
 
 from __future__ import annotations

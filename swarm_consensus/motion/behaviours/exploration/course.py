@@ -15,7 +15,7 @@ from swarm_consensus.utilities.work import Work, advance
 PATIENCE_S = 5.0  # s without progress that make a failure, in addition to the time for `STEP`
 STEP = 0.5  # m of progress
 AHEAD = 3.5  # m along its route, to where a robot plans its path
-_SEARCHED, _SAMPLE = 20.0, 0.1  # m of a route in which the robot's place is looked for, and the resolution
+_USED, _SAMPLE = 30.0, 0.1  # m of a route that are used until the next one, and the resolution
 _PAUSE_S = 1.0  # s without a tick after which the robot may be elsewhere, so that its work begins again
 
 
@@ -28,13 +28,24 @@ class ScoutCourse:
     waits_for: int | None = None  # the robot for whose link this one stands
 
 
-def along(points: Points, here: complex, steps: float = math.inf) -> ScoutCourse:
-    """Return the course of a robot on a polyline, of which it may have passed a number of `steps`."""
-    lengths = np.append(0.0, np.abs(np.diff(points)).cumsum())
-    allowed = float(np.interp(steps, np.arange(len(lengths)), lengths))
-    samples = np.arange(0.0, min(allowed, _SEARCHED) + _SAMPLE, _SAMPLE).clip(max=allowed)
-    done = samples.item(np.abs(np.interp(samples, lengths, points) - here).argmin())
-    return ScoutCourse(complex(np.interp(done + AHEAD, lengths, points)), allowed - done)
+class ScoutRoute:
+    """A polyline that a robot follows, from where it is nearest."""
+
+    def __init__(self, points: Points) -> None:
+        lengths = np.append(0.0, np.abs(np.diff(points)).cumsum())
+        self._lengths: list[float] = lengths.tolist()  # m, to each point
+        self._samples = np.interp(np.arange(0.0, min(lengths[-1], _USED) + _SAMPLE, _SAMPLE), lengths, points)
+
+    def course(self, here: complex, steps: float = math.inf) -> ScoutCourse:
+        """Return the course of a robot that may have passed a number of `steps` from point to point."""
+        lengths, samples = self._lengths, self._samples
+        allowed = lengths[-1]
+        if steps < len(lengths) - 1:
+            step, share = divmod(steps, 1.0)
+            allowed = (1.0 - share) * lengths[int(step)] + share * lengths[int(step) + 1]
+        done = int(np.abs(samples[: int(allowed / _SAMPLE) + 2] - here).argmin())
+        goal = samples.item(min(done + round(AHEAD / _SAMPLE), len(samples) - 1))
+        return ScoutCourse(goal, allowed - _SAMPLE * done)
 
 
 class RepeatedWork:

@@ -16,9 +16,8 @@ import numpy as np
 
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Situation
-from swarm_consensus.motion.behaviours.exploration.course import PATIENCE_S, STEP, RepeatedWork, ScoutCourse, along
+from swarm_consensus.motion.behaviours.exploration.course import PATIENCE_S, STEP, RepeatedWork, ScoutCourse, ScoutRoute
 from swarm_consensus.motion.behaviours.exploration.targets import AROUND, Targets, TargetSearch, places_of
-from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import Count, Index
 from swarm_consensus.utilities.arrays import Array
@@ -69,7 +68,7 @@ class OwnChoice:
         self._claims: dict[int, TargetClaim] = {}
         self._target: complex | None = None
         self._is_done = not self._sight
-        self._route: Points = np.zeros(0, complex)  # to the target
+        self._route: ScoutRoute  # to the target
         self._start: complex | None = None
         self._direction = 0j  # of the last motion
         self._now: Situation
@@ -90,7 +89,7 @@ class OwnChoice:
         if self._sight and has_scanned:
             is_seen = self._target is not None and self._search.is_seen(self._target)
             self._choosing.advance(situation.tick, HURRY if is_seen else 1.0)
-        goal = None if self._target is None else along(self._route, here).goal
+        goal = None if self._target is None else self._route.course(here).goal
         if self._is_done and self._briefing.roams and abs(self._start - here) > _BACK:
             goal = self._start  # where the robots merge their maps
         return ScoutCourse(goal, is_done=self._is_done, unreachable=self._search.unreachable)
@@ -130,7 +129,7 @@ class OwnChoice:
             self._watch.retarget(remaining)
         self._target = target
         path = found.from_here.path(found.nodes.item(best), len(found.roadmap.places))
-        self._route = np.append(found.roadmap.places[path[::-1]], target)
+        self._route = ScoutRoute(np.append(found.roadmap.places[path[::-1]], target))
         self._is_done = False
         x, y = round(10.0 * target.real), round(10.0 * target.imag)
         self._claims[self._briefing.index] = TargetClaim(self._now.tick, x, y, round(10.0 * remaining))
@@ -140,7 +139,7 @@ class OwnChoice:
         target = self._target
         if target is None:
             return
-        goal = along(self._route, places_of(self._now)[0]).goal or 0j
+        goal = self._route.course(places_of(self._now)[0]).goal or 0j
         is_open = self._briefing.guidance.leads(self._now.position[:2], np.array((goal.real, goal.imag)))
         if self._watch.idle > self._patience or not is_open:
             self._search.fail(target)

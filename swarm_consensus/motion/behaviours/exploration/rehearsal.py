@@ -110,27 +110,35 @@ class Rehearsal:
 
         Each of the `queues` lists robots from the first to the last, and each robot is in one.
         """
-        count, tree = len(routes), self.tree
-        at, done = self._places, [0] * count
+        tree, at, done = self.tree, self._places, [0] * len(routes)
         progress = [done]
         while len(progress) <= steps:
             wanted = [route[min(index + 1, len(route) - 1)] for route, index in zip(routes, done, strict=True)]
-            movers = [robot for robot in self._free_to_move(queues, at, wanted) if done[robot] + 1 < len(routes[robot])]
-            before, done = done, done.copy()
-            for group in [movers, *[[robot] for robot in movers if len(movers) > 1]]:
-                ahead = at.copy()
-                for robot in group:
-                    ahead[robot] = wanted[robot]
-                links = self._links_after(tree, at, ahead)
-                if links is not None:
-                    tree = links
-                    at = ahead
-                    for robot in group:
-                        done[robot] += 1
-                    if group is movers:
-                        break
-            progress += [done] * (steps + 1 - len(progress) if done == before else 1)
+            under_way = [robot for robot, route in enumerate(routes) if done[robot] + 1 < len(route)]
+            free = [robot for robot in self._free_to_move(queues, at, wanted) if robot in under_way]
+            moved, tree, at = self._step(free, tree, at, wanted)
+            if len(moved) < len(free):  # a link holds one back, so those that wait behind others come nearer
+                closer, tree, at = self._step([each for each in under_way if each not in free], tree, at, wanted)
+                moved += closer
+            done = [index + (robot in moved) for robot, index in enumerate(done)]
+            progress += [done] * (1 if moved else steps + 1 - len(progress))
         return progress, sum([link.grade for link in self._best_tree(at)])
+
+    def _step(
+        self, robots: list[int], tree: list[TreeLink], at: list[complex], wanted: list[complex]
+    ) -> tuple[list[int], list[TreeLink], list[complex]]:
+        """Move some robots together, or else one by one. Return those that could, and the new tree and places."""
+        moved: list[int] = []
+        for group in [robots, *[[robot] for robot in robots if len(robots) > 1]]:
+            ahead = [wanted[robot] if robot in group else place for robot, place in enumerate(at)]
+            links = self._links_after(tree, at, ahead)
+            if links is not None:
+                tree = links
+                at = ahead
+                moved += group
+                if len(moved) == len(robots):
+                    break
+        return moved, tree, at
 
     def _free_to_move(self, queues: list[list[int]], at: list[complex], wanted: list[complex]) -> list[int]:
         """Return the robots whose step does not end at one before them in their queue, the last ones first."""

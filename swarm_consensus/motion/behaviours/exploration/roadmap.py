@@ -85,9 +85,10 @@ class CoarseRoadmap:
     def _edges(self) -> tuple[Nodes, Nodes]:
         """Return both ends of each edge. A diagonal needs one of the two ways around it."""
         nodes, passable = self._nodes, self._passable
-        east = (passable[SQUARE - 1 : -1 : SQUARE] & passable[SQUARE::SQUARE]).reshape(-1, nodes.shape[1], SQUARE)
-        north = (passable[:, SQUARE - 1 : -1 : SQUARE] & passable[:, SQUARE::SQUARE]).reshape(len(nodes), SQUARE, -1)
-        east, north = east.any(axis=2), north.any(axis=1)
+        eastwards = passable[SQUARE - 1 : -1 : SQUARE] & passable[SQUARE::SQUARE]
+        northwards = passable[:, SQUARE - 1 : -1 : SQUARE] & passable[:, SQUARE::SQUARE]
+        east = np.asarray(eastwards.reshape(len(nodes) - 1, nodes.shape[1], SQUARE).any(axis=2))
+        north = np.asarray(northwards.reshape(len(nodes), SQUARE, nodes.shape[1] - 1).any(axis=1))
         rising = (east[:, :-1] & north[1:]) | (north[:-1] & east[:, 1:])
         falling = (east[:, 1:] & north[1:]) | (north[:-1] & east[:, :-1])
         first = (nodes[:-1][east], nodes[:, :-1][north], nodes[:-1, :-1][rising], nodes[:-1, 1:][falling])
@@ -111,4 +112,4 @@ class CoarseRoadmap:
     def field(self, sources: Nodes | Sequence[int]) -> Work[CostField]:
         costs, onward, _ = dijkstra(self._graph, indices=sources, min_only=True, return_predecessors=True)
         yield 10_000 + 20 * len(costs)
-        return CostField(costs, onward)
+        return CostField(costs, onward.astype(np.intp))

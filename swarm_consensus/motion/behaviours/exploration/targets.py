@@ -6,7 +6,6 @@ import math
 from dataclasses import dataclass
 
 import numpy as np
-from numpy.typing import NDArray
 
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.behaviours.common.search_grid import unexplored_at
@@ -139,7 +138,7 @@ class TargetSearch:
     def _wanted(self, found: Frontiers, situation: Situation) -> Mask:
         others = places_of(situation)[1]
         is_covered = (np.abs(found.places[:, None] - others) < situation.separation).any(axis=1)  # nobody sees there
-        wanted: NDArray[np.bool_] = (np.abs(found.places[:, None] - others[~situation.moving]) < self.chain).all(axis=1)
+        wanted = (np.abs(found.places[:, None] - others[~situation.moving]) < self.chain).all(axis=1)
         if self.skips_nooks:
             wanted &= found.areas >= np.minimum(NOOK * found.costs, 2.0 * WORTH)
         return np.asarray(wanted & ~is_covered)

@@ -15,10 +15,10 @@ from msgspec.structs import replace
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.behaviours.common.home import home
-from swarm_consensus.motion.behaviours.exploration.course import RepeatedWork, ScoutCourse, along
+from swarm_consensus.motion.behaviours.exploration.course import RepeatedWork, ScoutCourse, ScoutRoute
 from swarm_consensus.motion.behaviours.exploration.joint_plan import STRIDE
 from swarm_consensus.motion.behaviours.exploration.targets import TargetSearch, places_of
-from swarm_consensus.motion.behaviours.exploration.team_note import PlanNote
+from swarm_consensus.motion.behaviours.exploration.team_note import PlannedTrack, PlanNote
 from swarm_consensus.motion.behaviours.exploration.team_planner import BESIDE, TeamPlanner
 from swarm_consensus.motion.mapping.site_map import SiteMap
 from swarm_consensus.utilities.work import Work
@@ -41,6 +41,7 @@ class TeamMember:
         self._note_ticks = max(1, round(NOTE_S / briefing.period))
         self._step_ticks = STRIDE / max(briefing.speeds or (briefing.speed,)) / briefing.period
         self._note: PlanNote | None = None
+        self._route: tuple[PlannedTrack, ScoutRoute] | None = None  # cache for its track in that plan
         self._is_new = False  # that plan has not been passed on
         self._heard = -math.inf  # last tick at which news of its author came
         self._led = -math.inf  # the same for an author of a lower index
@@ -62,7 +63,8 @@ class TeamMember:
         if not plans or (is_resumed and self._note is None):
             self._planner.restart()
             self._planning.restart()
-        self._planner.observe(situation)
+        if plans or tick % self._note_ticks == 0:  # the others only keep the team's history
+            self._planner.observe(situation)
         if plans:
             self._planning.advance(tick)
         return ScoutCourse() if self._note is None else self._following(situation, self._note)
@@ -107,7 +109,10 @@ class TeamMember:
             return ScoutCourse(is_done=True, unreachable=note.unreachable)
         if track is None:
             return self._accompanying(situation, note)
-        course = along(track.points(), places_of(situation)[0], (situation.tick - note.tick) / self._step_ticks + EARLY)
+        if self._route is None or self._route[0] != track:
+            self._route = track, ScoutRoute(track.points())
+        steps = (situation.tick - note.tick) / self._step_ticks + EARLY
+        course = self._route[1].course(complex(*situation.position[:2].tolist()), steps)
         return course if course.room > _THERE else ScoutCourse(waits_for=track.partner)
 
     def _accompanying(self, situation: Situation, note: PlanNote) -> ScoutCourse:

@@ -59,7 +59,7 @@ class TeamPlan(NamedTuple):
 
 
 class TeamPlanner:
-    """Call `observe` in every tick, also while `plan` is at work, and while another robot plans."""
+    """Call `observe` in every tick while `plan` is at work, and now and then while another robot plans."""
 
     def __init__(self, briefing: Briefing, site: SiteMap, search: TargetSearch) -> None:
         self._briefing = briefing
