@@ -15,7 +15,6 @@ Wall = tuple[Array, float]  # corners (m, 2) in m, and height in m
 Attenuation = tuple[float, float]  # the radio's range without walls, m, and the loss per wall, dB
 PATH_LOSS_EXPONENT = 3.0  # of the log-distance model; ns-3's default
 SHORTEST = 3.0  # m; links are not kept through walls that leave less range, since robots could hardly move
-WALL_SPACING = 2.5  # m; robots assume that a line crosses at most two unmapped walls, and one more per this length
 _MOST = 16  # walls that a link is kept through
 _TOUCHING = 1e-6  # m; obstacles that are this close along a path are one wall
 
@@ -67,12 +66,6 @@ def wall_ranges(attenuation: Attenuation | None) -> tuple[float, ...]:
     """
     found = np.zeros(0) if attenuation is None else _range_through(np.arange(1, _MOST + 1), attenuation)
     return tuple((np.floor(1000.0 * found[found >= SHORTEST]) / 1000.0).tolist())
-
-
-def unmapped_range(ranges: Sequence[float]) -> tuple[float, int]:
-    """Return the range through unmapped walls, m, and the number of them that it allows for; zeros if there is none."""
-    found = [(min(each, (count - 1) * WALL_SPACING), count) for count, each in enumerate(ranges, 1)]
-    return max([each for each in found if each[0] >= SHORTEST], default=(0.0, 0))
 
 
 def _separate(segment: NDArray[np.intp], enters: Array, leaves: Array, segments: int) -> NDArray[np.intp]:

@@ -383,8 +383,10 @@ class PeerTable:
 
     def _strained(self) -> set[int]:
         """Return the robots whose links should be replaced by others before they hold this robot back."""
-        sight = self.margins.sight
-        return {robot for robot in self.links.maintained if self.sensed.is_strained(robot, float(sight[robot]))}
+        sensed, sight = self.sensed, self.margins.sight
+        if sensed is None:
+            return set()
+        return {robot for robot in self.links.maintained if sensed.is_strained(robot, float(sight[robot]))}
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.

@@ -12,11 +12,12 @@ from numpy.typing import NDArray
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.graph import cut_nodes, is_connected
-from swarm_consensus.network.walls import unmapped_range, wall_ranges
+from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.safety.link_obstruction import sight_margin
 from swarm_consensus.safety.obstacles import Prism, fence_corners
 from swarm_consensus.safety.vehicle import VehicleModel
+from swarm_consensus.safety.wall_density import unmapped_range
 from swarm_consensus.scenario import Point, Robot, Scenario, Sensors
 from swarm_consensus.scenario.ground import band_of
 from swarm_consensus.scenario.models import model_of, models_of

@@ -12,13 +12,14 @@ from filtered import let_through, pursued
 from small_world import small_world
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.network.walls import unmapped_range, wall_ranges
+from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.run.api.simulation import Simulation
 from swarm_consensus.run.experiment import parse_values
 from swarm_consensus.safety.peer_table import PeerTable
 from swarm_consensus.safety.rule import Measurement
 from swarm_consensus.safety.shield import Shield
 from swarm_consensus.safety.sight import Sight, links
+from swarm_consensus.safety.wall_density import unmapped_range
 from swarm_consensus.scenario.checks.site import unmapped_notes
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place

@@ -104,6 +104,14 @@ def test_an_explorer_passes_an_unmapped_door_of_the_printed_width(angle: float) 
             assert simulation.state.status[0].reason is not Reason.UNREACHABLE
 
 
+@pytest.mark.slow
+def test_a_rectangular_explorer_enters_an_unmapped_door_that_is_too_narrow_for_its_circle() -> None:
+    disc = JACKAL | {"localisation_m": [0.05, 0.0], "scanner": {"range_m": 8}}
+    door = Door(disc | {"footprint_m": [0.51, 0.43]}, BAND, known=False, jamb=3.0)
+    assert door.width() < 0.85 < Door(disc, 0.0).needed()
+    assert explored(door)[1] > 0.1
+
+
 @pytest.mark.release
 def test_a_large_explorer_reports_a_room_whose_unknown_space_only_its_body_fits_into() -> None:
     status, _ = explored(replace(drawn(0), vehicle=JACKAL | {"like": "outdoor_rover"}, spare=-0.048, has_opening=False))

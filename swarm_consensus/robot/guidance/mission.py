@@ -16,7 +16,6 @@ from swarm_consensus.motion.behaviours.common.goal_seeking import GAIN, go_to
 from swarm_consensus.motion.behaviours.loading import topic_of
 from swarm_consensus.motion.planning.budget import resume
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.network.walls import unmapped_range
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.guidance.running_behaviour import RunningBehaviour
@@ -30,6 +29,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tracking.following import APPROACH
 from swarm_consensus.safety.clearances import turning_clearance
 from swarm_consensus.safety.obstacles import Prism
+from swarm_consensus.safety.wall_density import unmapped_range
 from swarm_consensus.utilities.arrays import Array
 from swarm_consensus.utilities.plugins import PluginError
 from swarm_consensus.utilities.work import Work

@@ -17,7 +17,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from swarm_consensus.network.walls import WALL_SPACING, unmapped_range
+from swarm_consensus.safety.wall_density import WALL_SPACING, unmapped_range
 
 CELL: Final = 0.1  # m, as in the robots' maps
 THIN: Final = 0.75  # m, the greatest thickness of a stretch that is one wall

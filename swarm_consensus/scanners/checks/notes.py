@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarm_consensus.network.walls import unmapped_range, wall_ranges
+from swarm_consensus.network.walls import wall_ranges
 from swarm_consensus.safety.sight.wall_count import THIN
+from swarm_consensus.safety.wall_density import unmapped_range
 from swarm_consensus.scanners.checks.mounting import scanner_notes
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import in_map_terms

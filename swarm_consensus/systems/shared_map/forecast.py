@@ -1,16 +1,30 @@
-"""What ``swarm check`` says about the speed of a team of explorers. docs/benchmarks.md has the measurements."""
+"""What ``swarm check`` says about explorers: their doors, and the speed of a team. docs/benchmarks.md has the measurements."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarm_consensus.network.walls import unmapped_range, wall_ranges
+from swarm_consensus.network.walls import wall_ranges
+from swarm_consensus.safety.wall_density import unmapped_range
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.models import models_of
+from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import link_length
 from swarm_consensus.scenario.roster import robot_names
 
 _PARTING = "; rovers that scan a full turn are faster with control.separation: scanner"
+
+
+def door_advice(scenario: Scenario) -> Iterator[str]:
+    """Yield which exploring rovers could pass narrower doors if their shape were known."""
+    if scenario.mission.behaviour != "explore":
+        return
+    for name in dict.fromkeys(entry.vehicle for entry in scenario.robots):
+        model = model_of(scenario, name)
+        if model.scanners and model.kind == "rover" and model.trails and model.footprint is None:
+            yield (
+                f"{name}: it counts as a disc of {2.0 * model.radius:.2f} m; if it is a rectangle, state footprint_m, "
+                "and it enters narrower doors"
+            )
 
 
 def exploration_gain(scenario: Scenario) -> Iterator[str]:
@@ -24,7 +38,7 @@ def exploration_gain(scenario: Scenario) -> Iterator[str]:
     radio, sight = scenario.radio, max(scanner.range for model in scouts for scanner in model.scanners)
     link = min(link_length(scenario, model, model) for model in scouts)
     if radio.walls != "block":
-        gain = "about twice as fast as one" if link >= 2.0 * sight else f"at most 1.5 times as fast as one{_PARTING}"
+        gain = "about twice as fast as one" if link >= 2.0 * sight else f"held close together{_PARTING}"
         yield f"exploration: links reach {link:.1f} m, also through walls, so four robots are {gain}"
         return
     ranges = wall_ranges(radio.attenuation)

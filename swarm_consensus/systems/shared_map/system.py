@@ -50,9 +50,9 @@ class SharedMapSystem(System):
         return explorer_sheets(metrics)
 
     def forecasts(self, scenario: Scenario) -> Iterable[str]:
-        from swarm_consensus.systems.shared_map.forecast import exploration_gain
+        from swarm_consensus.systems.shared_map.forecast import door_advice, exploration_gain
 
-        return exploration_gain(scenario)
+        return [*door_advice(scenario), *exploration_gain(scenario)]
 
     def read_status(self, entries: Mapping[str, str]) -> Iterable[Any]:
         from swarm_consensus.systems.shared_map.status import read

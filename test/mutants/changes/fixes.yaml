@@ -104,8 +104,8 @@ no pictures from the edge of a closed space:
   origin: a flight of three PX4 drones with one lost
 a drone does not plan around one lost robot:
   file: robot/planning/navigation.py
-  old: 0 if revisits or keeps_wide else 1
-  new: 0 if revisits else 1
+  old: 0 if revisits or keeps_wide or is_indoors else 1
+  new: 0 if revisits or is_indoors else 1
   origin: a flight of three ArduCopters with one lost
 any picture beside a lane replaces its own:
   file: systems/tasks/surveys/planning/footprints.py

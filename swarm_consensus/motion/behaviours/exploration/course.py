@@ -14,6 +14,7 @@ from swarm_consensus.utilities.work import Work, advance
 
 PATIENCE_S = 5.0  # s without progress that make a failure, in addition to the time for `STEP`
 STEP = 0.5  # m of progress
+SKEW = 2  # ticks by which a teammate's note may be ahead of this robot's clock
 AHEAD = 3.5  # m along its route, to where a robot plans its path
 _USED, _SAMPLE = 30.0, 0.1  # m of a route that are used until the next one, and the resolution
 _PAUSE_S = 1.0  # s without a tick after which the robot may be elsewhere, so that its work begins again

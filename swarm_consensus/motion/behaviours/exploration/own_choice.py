@@ -16,7 +16,14 @@ import numpy as np
 
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Situation
-from swarm_consensus.motion.behaviours.exploration.course import PATIENCE_S, STEP, RepeatedWork, ScoutCourse, ScoutRoute
+from swarm_consensus.motion.behaviours.exploration.course import (
+    PATIENCE_S,
+    SKEW,
+    STEP,
+    RepeatedWork,
+    ScoutCourse,
+    ScoutRoute,
+)
 from swarm_consensus.motion.behaviours.exploration.targets import AROUND, Targets, TargetSearch, places_of
 from swarm_consensus.motion.planning.progress import ProgressWatch
 from swarm_consensus.network.frame import Count, Index
@@ -101,7 +108,7 @@ class OwnChoice:
             note = try_decode(_decoder, payload)
             for robot, claim in () if note is None else note.claims.items():
                 is_newer = robot not in claims or claim.tick > claims[robot].tick
-                if is_newer and robot != own and robot < situation.count and claim.tick <= situation.tick:
+                if is_newer and robot != own and robot < situation.count and claim.tick <= situation.tick + SKEW:
                     claims[robot] = claim
         if len(claims) > MOST:
             self._claims = dict(sorted(claims.items(), key=lambda item: -item[1].tick)[:MOST])

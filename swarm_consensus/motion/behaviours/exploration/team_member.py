@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from swarm_consensus.errors import try_decode
 from swarm_consensus.motion.behaviour import Briefing, Situation
 from swarm_consensus.motion.behaviours.common.home import home
-from swarm_consensus.motion.behaviours.exploration.course import RepeatedWork, ScoutCourse, ScoutRoute
+from swarm_consensus.motion.behaviours.exploration.course import SKEW, RepeatedWork, ScoutCourse, ScoutRoute
 from swarm_consensus.motion.behaviours.exploration.joint_plan import STRIDE
 from swarm_consensus.motion.behaviours.exploration.targets import TargetSearch, places_of
 from swarm_consensus.motion.behaviours.exploration.team_note import PlannedTrack, PlanNote
@@ -74,7 +74,7 @@ class TeamMember:
         tick, own = situation.tick, self._briefing.index
         for _, payload in situation.notes:
             note = try_decode(_decoder, payload)
-            if note is not None and note.author != own and max(note.alive, note.tick) <= tick:
+            if note is not None and note.author != own and max(note.alive, note.tick) <= tick + SKEW:
                 self._hear(note, tick)
         note = self._note
         if note is None or not (self._is_new or (tick + own) % self._note_ticks == 0):
@@ -111,7 +111,7 @@ class TeamMember:
             return self._accompanying(situation, note)
         if self._route is None or self._route[0] != track:
             self._route = track, ScoutRoute(track.points())
-        steps = (situation.tick - note.tick) / self._step_ticks + EARLY
+        steps = max(situation.tick - note.tick, 0) / self._step_ticks + EARLY
         course = self._route[1].course(complex(*situation.position[:2].tolist()), steps)
         return course if course.room > _THERE else ScoutCourse(waits_for=track.partner)
 
@@ -122,9 +122,6 @@ class TeamMember:
             return ScoutCourse()
         row = rows[situation.distance[rows].argmin()]
         room = situation.distance.item(row) - situation.separation.item(row) - BESIDE
-        partner = situation.others.item(row)
-        return (
-            ScoutCourse(complex(places_of(situation)[1][row]), room)
-            if room > _THERE
-            else ScoutCourse(waits_for=partner)
-        )
+        if room <= _THERE:
+            return ScoutCourse(waits_for=situation.others.item(row))
+        return ScoutCourse(complex(places_of(situation)[1][row]), room)
