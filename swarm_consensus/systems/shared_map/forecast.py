@@ -1,4 +1,4 @@
-"""What ``swarm check`` says about explorers: their doors, and the speed of a team. docs/benchmarks.md has the measurements."""
+"""What ``swarm check`` says about explorers: their doors, and a team's speed as docs/benchmarks.md measures it."""
 
 from __future__ import annotations
 
